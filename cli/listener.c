@@ -26,6 +26,7 @@
 struct settings {
     struct config_list endpoint;
     char *from_id;
+    char *from_digest;
     char *tx_output;
     bool header;
     bool json;
@@ -57,6 +58,8 @@ static const struct config_field fields[] = {
      'e'},
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "start after this pre-block; tip: only new pre-blocks", 'f'},
+    {"from_digest", CONFIG_STRING, FIELD(from_digest), "", 0, 0, NULL,
+     "digest of pre-block --from-id; exit with code 1 if the chain has another", 0},
     {"tx_output", CONFIG_STRING, FIELD(tx_output), "", 0, 0, NULL,
      "CSV file with a row per transaction: sent_ms, received_ms, tx_len, and its pre-block's "
      "num_rounds and num_blocks (DAG certificates)",
@@ -296,6 +299,15 @@ static bool goes_on(struct listener *listener, uint64_t oldest)
     return true;
 }
 
+static void report_wrong(struct listener *listener, const char *text, bool is_other_chain)
+{
+    printf("wrong: %s\n", text);
+    if (is_other_chain)
+        log_error("listener: the chain has changed: the server has another pre-block #%" PRIu64,
+                  follower_last(listener->follower));
+    give_up(listener);
+}
+
 static void on_notice(void *context, const struct follower_notice *notice)
 {
     struct listener *listener = context;
@@ -311,8 +323,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
         listener->is_rotating = listener->settings.endpoint.count > 1;
         break;
     case FOLLOWER_WRONG:
-        printf("wrong: %s\n", notice->text);
-        give_up(listener);
+        report_wrong(listener, notice->text, notice->is_other_chain);
         break;
     case FOLLOWER_RETIRED:
         log_info("pre-block #%" PRIu64 ": " CERTIFIED_RETIRED_TEXT, notice->index);
@@ -352,10 +363,15 @@ static void take_event(struct listener *listener, struct client_event *event)
                      roster_url(listener->roster, event->channel),
                      follower_taken(listener->follower) + 1);
     }
-    if (event->kind == CLIENT_EVENT_SUBDAG && take_subdag(listener, event))
+    if (event->kind == CLIENT_EVENT_SUBDAG && !listener->settings.verify &&
+        !follower_is_continued_by(listener->follower, event)) {
+        report_wrong(listener, "does not chain to the pre-block before", true);
+        client_event_free(listener->client, event);
+    } else if (event->kind == CLIENT_EVENT_SUBDAG && take_subdag(listener, event)) {
         follower_pass(listener->follower, event, clock_now_us());
-    else
+    } else {
         follower_take(listener->follower, event, clock_now_us());
+    }
     while (!interrupted && follower_step(listener->follower, clock_now_us()))
         continue;
 }
@@ -401,7 +417,7 @@ static int open_files(struct listener *listener)
     return CONFIG_RUN;
 }
 
-static void open_follower(struct listener *listener, uint64_t from)
+static void open_follower(struct listener *listener, uint64_t from, const struct digest *previous)
 {
     const struct network *network = listener->network;
     const struct follower_options options = {
@@ -410,6 +426,7 @@ static void open_follower(struct listener *listener, uint64_t from)
         .stream = {.committee = network != NULL ? &network->first.committee : NULL,
                    .lineage = network != NULL ? network->lineage : NULL,
                    .from = from,
+                   .previous = previous,
                    .takes_uncertified = !listener->settings.certified,
                    .memory_bytes = 4 * CERTIFIED_MEMORY_BYTES,
                    .on_item = on_verified,
@@ -426,6 +443,8 @@ static int open_stream(struct listener *listener)
 {
     const struct settings *settings = &listener->settings;
     size_t count = settings->endpoint.count;
+    const size_t digits = strlen(settings->from_digest);
+    struct digest previous;
     char *end;
     uint64_t from = strtoull(settings->from_id, &end, 10);
 
@@ -434,6 +453,10 @@ static int open_stream(struct listener *listener)
     if (!listener->tip && (end == settings->from_id || *end != 0))
         return dsn_failf(program.name, ERR_CONFIG, "--from-id: %s: expected a number or tip",
                          settings->from_id);
+    if (digits > 0 &&
+        (from == 0 || !hex_decode(previous.bytes, sizeof previous, settings->from_digest, digits)))
+        return dsn_failf(program.name, ERR_CONFIG,
+                         "--from-digest: expected the 64 hex digits of the pre-block in --from-id");
     if (count == 0 || count > CLIENT_EXPORT_CHANNELS_MAX)
         return dsn_failf(program.name, ERR_CONFIG, "--export-url: expected 1 to 16 of them");
     struct error_line error;
@@ -455,7 +478,7 @@ static int open_stream(struct listener *listener)
     for (size_t i = 0; i < roster.urls->count; i++)
         log_info("Connecting to %s...", settings->endpoint.items[i]);
     listener->has_start = from > 0;
-    open_follower(listener, listener->tip ? 0 : from);
+    open_follower(listener, listener->tip ? 0 : from, digits > 0 ? &previous : NULL);
     return CONFIG_RUN;
 }
 

@@ -405,6 +405,17 @@ uint64_t watch_certified(const struct watch *watch)
     return highest_backed(watch, certified_of);
 }
 
+bool watch_lacks_preblock(const struct watch *watch, uint64_t index)
+{
+    const struct committee *committee = &watch->options.committee->committee;
+    uint64_t stake = 0;
+
+    for (uint32_t i = 0; i < watch->members; i++)
+        if (watch->member[i].is_ready && watch->member[i].certified < index)
+            stake += committee->members[i].stake;
+    return stake >= committee->quorum;
+}
+
 bool watch_lacks_namespace(const struct watch *watch)
 {
     const struct committee *committee = &watch->options.committee->committee;

@@ -100,6 +100,9 @@ const struct watch_sequencer *watch_sequencer(const struct watch *watch);
 uint64_t watch_round(const struct watch *watch);
 uint64_t watch_certified(const struct watch *watch);
 
+/* True if a quorum is ready, and has no certificate for this pre-block. */
+bool watch_lacks_preblock(const struct watch *watch, uint64_t index);
+
 /* Ready members with a quorum of the stake do not list the observer's namespace. */
 bool watch_lacks_namespace(const struct watch *watch);
 

@@ -17,7 +17,8 @@ static bool read_until(struct dsn *client, uint64_t index, uint64_t deadline_us)
 
     if (index - confirmation->last > RECEIPT_READ_AHEAD_MAX) close_stream(confirmation);
     if (confirmation->stream == NULL &&
-        stream_open(&confirmation->stream, client, index - 1, true, NULL) != DSN_OK)
+        stream_open(&confirmation->stream, client, &(struct dsn_position){.index = index - 1}, true,
+                    NULL) != DSN_OK)
         return false;
     while (preblock.index < index) {
         if (dsn_next(confirmation->stream, &preblock, (uint32_t)link_left_ms(deadline_us), NULL) !=

@@ -39,8 +39,9 @@ enum dsn_result {
     DSN_UNREACHABLE = -4, /* no server answers; the transaction was not taken */
     DSN_UNCERTAIN =
         -5, /* a server got the transaction, and then no receipt came: it may be ordered yet */
-    DSN_TIMEOUT = -6, /* no pre-block came in time; the stream goes on */
-    DSN_GONE = -7,    /* the servers do not keep what comes next any more */
+    DSN_TIMEOUT = -6,     /* no pre-block came in time; the stream goes on */
+    DSN_GONE = -7,        /* the servers do not keep what comes next any more */
+    DSN_WRONG_CHAIN = -8, /* the position is not in the chain that the client or its servers have */
 };
 
 /* One line for people, without a newline. */
@@ -150,11 +151,27 @@ struct dsn_preblock {
     uint8_t digest[DSN_HASH_BYTES]; /* of its header, which the committee signs */
 };
 
-/* Begins to follow the pre-blocks after index `after`: 0 for all. A program that was stopped goes on with the last
- * index that it has dealt with. Returns at once. DSN_INVALID. */
+/* Begins to follow the pre-blocks after index `after`: 0 for all. Returns at once. DSN_INVALID. */
 enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                            struct dsn *client,
                            uint64_t after,
+                           struct dsn_error *error);
+
+/* A pre-block of one chain. It has no pointers, so a program can store it. */
+struct dsn_position {
+    uint8_t chain[DSN_HASH_BYTES]; /* the id of the network's namespace */
+    uint64_t index;
+    uint8_t digest[DSN_HASH_BYTES]; /* zeros: unknown */
+};
+
+/* Of the pre-block that dsn_next returned last, or else of the stream's start. */
+void dsn_get_position(struct dsn_position *ret_position, const struct dsn_stream *stream);
+
+/* As dsn_follow, for a program that was stopped. DSN_WRONG_CHAIN if the client has another chain, as with the
+ * committee.json of a committee that has replaced the position's. */
+enum dsn_result dsn_resume(struct dsn_stream **ret_stream,
+                           struct dsn *client,
+                           const struct dsn_position *position,
                            struct dsn_error *error);
 
 /* Retired keys can forge pre-blocks of their epoch. A stream holds back those that too few current keys signed, in memory
@@ -164,8 +181,8 @@ void dsn_trust_retired_keys(struct dsn_stream *stream);
 
 /* Waits for the next pre-block: each one once, in order, whatever becomes of the servers. 0 ms takes what is there.
  * DSN_TIMEOUT: none came; call again. The line tells what was last wrong with a server, if anything was.
- * DSN_REFUSED, DSN_INVALID: all servers in a row do not serve this client. DSN_GONE: see dsn_oldest. After these
- * three the stream has ended. */
+ * DSN_REFUSED, DSN_INVALID: all servers in a row do not serve this client. DSN_GONE: see dsn_oldest.
+ * DSN_WRONG_CHAIN: most servers have another pre-block at the stream's position. After these four the stream has ended. */
 enum dsn_result dsn_next(struct dsn_stream *stream,
                          struct dsn_preblock *ret_preblock,
                          uint32_t timeout_ms,

@@ -32,6 +32,8 @@ struct dsn_stream {
     struct reader transactions;
     uint32_t position;
 
+    struct dsn_position last;
+    uint64_t dissenters;   /* a bit for each server whose chain lacks `last` */
     enum dsn_result ended; /* DSN_OK: it has not */
     uint64_t oldest;
     char fault[sizeof(struct dsn_error)]; /* what was last wrong with a server */
@@ -59,6 +61,20 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return true;
 }
 
+/* Such a pre-block need not be certified, so a few servers cannot end the stream with it. */
+static void note_other_chain(struct dsn_stream *stream, const struct follower_notice *notice)
+{
+    struct roster *roster = stream->link.roster;
+
+    (void)snprintf(stream->fault, sizeof stream->fault,
+                   "; %s: the chain has changed: it has another pre-block %llu", notice->url,
+                   (unsigned long long)notice->index - 1);
+    if (!roster_is_unchosen(roster, notice->server))
+        stream->dissenters |= UINT64_C(1) << notice->server;
+    if (2 * (uint32_t)__builtin_popcountll(stream->dissenters) > roster_count(roster))
+        stream->ended = DSN_WRONG_CHAIN;
+}
+
 static void on_notice(void *context, const struct follower_notice *notice)
 {
     struct dsn_stream *stream = context;
@@ -68,6 +84,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
     if (notice->kind == FOLLOWER_WRONG)
         (void)snprintf(stream->fault, sizeof stream->fault, "; %s: pre-block %llu: %s", notice->url,
                        (unsigned long long)notice->index, notice->text);
+    if (notice->is_other_chain) note_other_chain(stream, notice);
     if (notice->kind == FOLLOWER_LOST || notice->kind == FOLLOWER_ENDED)
         (void)snprintf(stream->fault, sizeof stream->fault, "; %s: %s: %s", notice->url,
                        client_code_text(notice->code), notice->text);
@@ -90,6 +107,9 @@ static void hand_out(struct dsn_stream *stream, struct dsn_preblock *ret_prebloc
     stream->batches = stream->transactions = reader_make(NULL, 0);
     stream->position = 0;
     stream->fault[0] = '\0';
+    stream->dissenters = 0;
+    stream->last.index = ready->preblock.index;
+    memcpy(stream->last.digest, ready->preblock.digest, sizeof stream->last.digest);
     *ret_preblock = ready->preblock;
     ready->subdag = NULL;
 }
@@ -164,16 +184,25 @@ struct receipt_check *stream_receipt_check(const struct dsn_stream *stream)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+static struct digest chain_of(const struct dsn *client)
+{
+    return namespace_chain_id(&client->network.first.committee.digest,
+                              lineage_namespace(client->network.lineage));
+}
+
 enum dsn_result stream_open(struct dsn_stream **ret_stream,
                             struct dsn *client,
-                            uint64_t after,
+                            const struct dsn_position *after,
                             bool is_for_receipts,
                             struct dsn_error *error)
 {
     struct dsn_stream *stream = calloc(1, sizeof *stream);
+    struct digest previous;
 
     CHECK(stream != NULL);
     stream->dsn = client;
+    stream->last = *after;
+    memcpy(previous.bytes, after->digest, sizeof previous.bytes);
     const enum dsn_result result =
         link_open(&stream->link, client, ROSTER_PREBLOCKS, is_for_receipts, error);
     if (result != DSN_OK) {
@@ -185,7 +214,8 @@ enum dsn_result stream_open(struct dsn_stream **ret_stream,
         .roster = stream->link.roster,
         .stream = {.committee = &client->network.first.committee,
                    .lineage = stream->link.lineage,
-                   .from = after,
+                   .from = after->index,
+                   .previous = digest_is_zero(&previous) ? NULL : &previous,
                    .on_item = on_item,
                    .context = stream},
         .on_notice = on_notice,
@@ -203,7 +233,29 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                            uint64_t after,
                            struct dsn_error *error)
 {
-    return stream_open(ret_stream, client, after, false, error);
+    return stream_open(ret_stream, client, &(struct dsn_position){.index = after}, false, error);
+}
+
+enum dsn_result dsn_resume(struct dsn_stream **ret_stream,
+                           struct dsn *client,
+                           const struct dsn_position *position,
+                           struct dsn_error *error)
+{
+    const struct digest chain = chain_of(client);
+
+    if (memcmp(position->chain, chain.bytes, sizeof chain.bytes) != 0)
+        return fail(error, DSN_WRONG_CHAIN,
+                    "the chain has changed: the position is of another network or namespace than "
+                    "the committee's file");
+    return stream_open(ret_stream, client, position, false, error);
+}
+
+void dsn_get_position(struct dsn_position *ret_position, const struct dsn_stream *stream)
+{
+    const struct digest chain = chain_of(stream->dsn);
+
+    *ret_position = stream->last;
+    memcpy(ret_position->chain, chain.bytes, sizeof chain.bytes);
 }
 
 void dsn_trust_retired_keys(struct dsn_stream *stream)

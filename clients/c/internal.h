@@ -82,7 +82,7 @@ int link_left_ms(uint64_t deadline_us);
 /* dsn_follow. A stream for receipts begins at the confirmation's server. */
 enum dsn_result stream_open(struct dsn_stream **ret_stream,
                             struct dsn *client,
-                            uint64_t after,
+                            const struct dsn_position *after, /* its chain is not read */
                             bool is_for_receipts,
                             struct dsn_error *error);
 

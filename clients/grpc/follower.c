@@ -15,6 +15,7 @@ struct follower {
     uint64_t silent_since_us;
     uint64_t up_since_us;
     uint64_t timestamp_ms; /* of the last item that was delivered */
+    struct digest digest;  /* of follower_last; zero: unknown */
     uint32_t server;
     uint32_t fresh_starts; /* see drops_buffered */
     bool is_up;
@@ -65,6 +66,7 @@ bool follower_is_stopped(const struct follower *follower)
 
 static void notify(const struct follower *follower, uint32_t server, struct follower_notice notice)
 {
+    notice.server = server;
     notice.url = roster_url(follower->options.roster, server);
     if (!follower->is_stopping)
         follower->options.on_notice(follower->options.stream.context, &notice);
@@ -177,8 +179,28 @@ void follower_take(struct follower *follower, struct client_event *event, uint64
     }
 }
 
+/* A server need not send a header. */
+static bool read_header(struct preblock *ret_header, const struct client_event *event)
+{
+    struct subdag subdag;
+
+    if (subdag_open(&subdag, event->subdag) != OK) return false;
+    struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
+    preblock_decode(ret_header, &reader);
+    return reader_done(&reader);
+}
+
+bool follower_is_continued_by(const struct follower *follower, const struct client_event *event)
+{
+    struct preblock header;
+
+    return digest_is_zero(&follower->digest) || event->id != follower_last(follower) + 1 ||
+           !read_header(&header, event) || digest_equal(&header.previous, &follower->digest);
+}
+
 static void move_past(struct follower *follower, uint64_t index)
 {
+    follower->digest = (struct digest){{0}};
     follower->options.stream.from = index;
     if (follower->certified != NULL) certified_skip(follower->certified, index);
 }
@@ -186,10 +208,12 @@ static void move_past(struct follower *follower, uint64_t index)
 void follower_pass(struct follower *follower, struct client_event *event, uint64_t now_us)
 {
     struct lineage *lineage = follower->options.stream.lineage;
+    struct preblock header;
 
     follower->silent_since_us = now_us;
     if (lineage != NULL) (void)verify_learn(lineage, event->subdag); /* handovers come only once */
     move_past(follower, event->id);
+    if (read_header(&header, event)) preblock_digest(&follower->digest, &header);
     client_event_free(follower->options.client, event);
 }
 
@@ -211,7 +235,10 @@ static bool deliver(void *context, const struct verify_item *item, struct bytes 
     struct follower *follower = context;
 
     follower->timestamp_ms = item->preblock.timestamp;
-    return follower->options.stream.on_item(follower->options.stream.context, item, subdag);
+    if (!follower->options.stream.on_item(follower->options.stream.context, item, subdag))
+        return false;
+    follower->digest = item->digest;
+    return true;
 }
 
 /* Only when all that the server sent is delivered, so that a reader advances on any link. */
@@ -239,6 +266,7 @@ static void step_backlog(struct follower *follower, uint64_t now_us)
     char text[VERIFY_TEXT_BYTES];
     uint64_t index = follower_last(follower) + 1;
     uint32_t server = follower->server;
+    bool is_other_chain = false;
     enum status status;
 
     if (certified_has_next(follower->certified)) {
@@ -252,6 +280,7 @@ static void step_backlog(struct follower *follower, uint64_t now_us)
         index = event->id;
         server = event->channel;
         status = certified_take(follower->certified, text, index, event->subdag);
+        is_other_chain = status != OK && !follower_is_continued_by(follower, event);
         client_event_free(follower->options.client, event);
     }
     steer(follower);
@@ -265,7 +294,10 @@ static void step_backlog(struct follower *follower, uint64_t now_us)
         return;
     }
     notify(follower, server,
-           (struct follower_notice){.kind = FOLLOWER_WRONG, .index = index, .text = text});
+           (struct follower_notice){.kind = FOLLOWER_WRONG,
+                                    .index = index,
+                                    .text = text,
+                                    .is_other_chain = is_other_chain});
     leave_wrong_server(follower);
 }
 
@@ -310,6 +342,7 @@ struct follower *follower_open(const struct follower_options *options, uint64_t 
     CHECK(follower != NULL);
     *follower =
         (struct follower){.options = *options, .silent_since_us = now_us, .up_since_us = now_us};
+    if (options->stream.previous != NULL) follower->digest = *options->stream.previous;
     follower->options.stream.is_stepped = true;
     follower->options.stream.timeout_ms = options->is_audit ? 0 : CERTIFIED_TIMEOUT_MS;
     if (options->stream.committee != NULL) {

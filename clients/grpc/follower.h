@@ -43,6 +43,8 @@ struct follower_notice {
     uint64_t index;
     uint64_t oldest;       /* ENDED: the first later index that a server keeps; 0: unknown */
     bool is_pruned_by_all; /* ENDED: as in struct client_event */
+    bool is_other_chain;   /* WRONG: it names another pre-block before it than the reader has */
+    uint32_t server;       /* its place in the roster */
 };
 
 struct follower_options {
@@ -72,6 +74,9 @@ void follower_take(struct follower *follower, struct client_event *event, uint64
 
 /* As follower_take, for a sub-DAG that is neither verified nor delivered. Only before the first verified one. */
 void follower_pass(struct follower *follower, struct client_event *event, uint64_t now_us);
+
+/* False if the sub-DAG names another pre-block before it than the one that was last delivered or passed. */
+bool follower_is_continued_by(const struct follower *follower, const struct client_event *event);
 
 /* Verifies or delivers one item, or reports the end. False if there was nothing to do. */
 bool follower_step(struct follower *follower, uint64_t now_us);

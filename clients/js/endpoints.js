@@ -2,6 +2,7 @@
 
 import { Refused, Unreachable, sumUp } from "./errors.js";
 import { pause } from "./follow.js";
+import { Positions } from "./positions.js";
 import { INFO_PATH, RollupServer } from "./rollup_server.js";
 import { Origin } from "./server.js";
 
@@ -89,8 +90,23 @@ export class RollupEndpoints extends Endpoints {
   /** @param {string[]} urls @param {string | undefined} token @param {number} timeoutMs @param {string} [address] */
   constructor(urls, token, timeoutMs, address) {
     const rollup = new Origin("rollup", address);
-    super(urls.map((url) => new RollupServer(url, token, rollup)), timeoutMs);
+    const positions = new Positions();
+    super(urls.map((url) => new RollupServer(url, token, rollup, positions)), timeoutMs);
     this.rollup = rollup;
+    this.positions = positions;
+  }
+
+  /** `attempt` gets the position in the server's history. It is repeated if its failure shows another history.
+   * @template T
+   * @param {Server} server @param {(seen: import("./positions.js").Position) => Promise<T>} attempt @returns {Promise<T>} */
+  async readAt(server, attempt) {
+    const { history } = server;
+    try {
+      return await attempt(this.positions.of(history));
+    } catch (failure) {
+      if (!isFailure(failure) || server.history === history) throw failure;
+    }
+    return attempt(this.positions.of(server.history));
   }
 
   /** Prefers a server that is ready. One that has lost its members or its rollup node may still answer, and cannot know what it

@@ -1,27 +1,32 @@
 // Pre-blocks with their transactions, one after the other, from whichever observer has them.
 
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { DsnError, Refused, sumUp } from "./errors.js";
-import { blame } from "./server.js";
+import { DsnError, Refused, Unreachable, sumUp } from "./errors.js";
+import { Origin, blame } from "./server.js";
 
 const PREBLOCK_BYTES_MAX = 3 << 20; // of its batches: docs/reference/configuration.md#limits
 const STALE_MS = 15_000; // without a pre-block, after which another observer is asked: this one may have lost the members
 
+export const DIGEST = /^[0-9a-f]{64}$/;
+
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms || 500));
 
 /** Goes on behind the last one that was taken, wherever that is possible. Ends with an error when all observers still fail
- * `patienceMs` after the first failure, or when all say that what comes next is not kept any more. */
-export async function* follow(servers, after, timeoutMs, patienceMs) {
+ * `patienceMs` after the first failure, or when all say that what comes next is not kept any more, or that they have another chain.
+ * `digest` is that of pre-block `after`, if it is known. */
+export async function* follow(servers, after, digest, timeoutMs, patienceMs) {
   let deadline = null; // set by a failure, cleared by a stream that works
+  const chain = new Origin("chain");
   for (;;) {
     const failures = [];
     for (const server of servers) {
+      if (after === 0) chain.name = undefined; // the beginning is in every chain
       try {
-        for await (const preblock of followOne(server, after, timeoutMs, servers.length > 1)) {
+        for await (const preblock of followOne(server, chain, after, digest, timeoutMs, servers.length > 1)) {
           deadline = null;
           if (preblock === null) continue;
+          ({ index: after, digest } = preblock);
           yield preblock;
-          after = preblock.index;
         }
       } catch (failure) {
         if (!(failure instanceof DsnError)) throw failure;
@@ -36,13 +41,16 @@ export async function* follow(servers, after, timeoutMs, patienceMs) {
 }
 
 /** Yields null for a heartbeat. Ends when there was nothing new for a while, and others may know more. */
-async function* followOne(server, after, timeoutMs, hasOthers) {
+async function* followOne(server, chain, after, digest, timeoutMs, hasOthers) {
   let fresh = Date.now();
-  for await (const [name, data] of server.events(`/v1/events?after=${after}`, timeoutMs)) {
+  const path = `/v1/events?after=${after}${digest ? `&digest=${digest}` : ""}`;
+  for await (const [name, data] of server.events(path, timeoutMs, undefined, chain)) {
     if (name === "preblock") {
       after += 1;
       server.session.advance(after);
-      yield await readPreblock(server, data, after, timeoutMs);
+      const preblock = await readPreblock(server, data, after, digest, timeoutMs);
+      digest = preblock.digest;
+      yield preblock;
       fresh = Date.now();
     } else if (name !== "state") { // which opens every stream, also one that fails right after it
       yield null;
@@ -52,26 +60,38 @@ async function* followOne(server, after, timeoutMs, hasOthers) {
 }
 
 /** Of an event, with its transactions, which come in pages. */
-async function readPreblock(server, event, index, timeoutMs) {
-  const path = `/v1/preblocks/${index}/transactions?data=1&position=`;
+async function readPreblock(server, event, index, previous, timeoutMs) {
   const deadline = Date.now() + timeoutMs;
   const transactions = [];
   let held = 0;
   const check = (condition, text) => {
-    if (!condition) throw blame(server.url + path, new Error(text));
+    if (!condition) throw blame(`${server.url}/v1/preblocks/${index}`, new Error(text));
   };
 
   check(event?.index === index, `sent pre-block ${event?.index}, expected ${index}`);
   const { namespace = 0 } = event;
   check(namespace === server.namespace, `sent a pre-block of namespace ${namespace}; expected namespace ${server.namespace}`);
+  check(DIGEST.test(event.digest), "expected a digest of 64 hex digits");
+  if (previous && (event.previous ?? previous) !== previous) {
+    throw new Refused(server.url, 409, { code: "wrong_chain", message: `the chain has changed: it has another pre-block ${index - 1}` });
+  }
   while (transactions.length < event.transactions) {
-    const page = await server.call(path + transactions.length, readTransactions, deadline - Date.now());
+    const page = await askPage(server, event.digest, transactions.length, deadline - Date.now());
     held += page.reduce((sum, transaction) => sum + 2 + transaction.length, 0);
     check(page.length > 0 && held <= PREBLOCK_BYTES_MAX,
       `${held} bytes, expected ${event.transactions} transactions in ${PREBLOCK_BYTES_MAX} bytes`);
     transactions.push(...page);
   }
   return { index, digest: event.digest, timestamp: event.timestamp, transactions };
+}
+
+/** By the digest, because the URL may lead to another chain by now. After a 404, the next stream says why. */
+async function askPage(server, digest, position, ms) {
+  try {
+    return await server.call(`/v1/preblocks/${digest}/transactions?data=1&position=${position}`, readTransactions, ms);
+  } catch (failure) {
+    throw failure instanceof Refused && failure.status === 404 ? new Unreachable(failure.message) : failure;
+  }
 }
 
 const readTransactions = ({ items }) => items.map(({ data }) => hexToBytes(data));

@@ -25,8 +25,9 @@ export class Network {
   verify(hash: string, committee: Committee | Uint8Array, options?: { waitMs?: number; known?: Uint8Array; after?: number; strict?: boolean }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
-   * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. */
-  follow(after?: number, options?: { patienceMs?: number }): AsyncGenerator<PreBlock, never, void>;
+   * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. Refused (409 wrong_chain)
+   * when their chain lacks the last pre-block given, or pre-block `after` with this `digest`. */
+  follow(after?: number, options?: { patienceMs?: number; digest?: string }): AsyncGenerator<PreBlock, never, void>;
 }
 
 export interface Receipt {

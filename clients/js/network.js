@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes, randomBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Endpoints, isPermanent } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
-import { follow, pause } from "./follow.js";
+import { DIGEST, follow, pause } from "./follow.js";
 import { Handovers, joinPages } from "./handovers.js";
 import { ProofError, bare, checkNamespace, digestOf, verifyLinked } from "./proof.js";
 import { Origin, Server } from "./server.js";
@@ -145,9 +145,12 @@ export class Network {
   }
 
   follow(after = 0, options = {}) {
-    const { patienceMs = 60_000 } = options;
+    const { patienceMs = 60_000, digest } = options;
     checkArguments({ after, options, patienceMs });
-    return follow(this.servers, after, this.timeoutMs, patienceMs);
+    if (digest != null && !(after > 0 && typeof digest === "string" && DIGEST.test(digest))) {
+      throw new TypeError(`digest: expected the 64 hex digits of pre-block \`after\`, got ${String(digest).slice(0, 70)}`);
+    }
+    return follow(this.servers, after, digest, this.timeoutMs, patienceMs);
   }
 
   /** Submits to one observer: a receipt or a refusal. Throws Refused or Unreachable only where the next observer may be tried. */

@@ -84,7 +84,7 @@ class Block {
     const target = `${this.#durable}/subkeys?key=${path}`;
     try {
       return await this.server.within(target, this.#ms, async (/** @type {unknown} */ deadline) => {
-        const names = await readJson(await this.server.open(target, deadline, undefined), SUBKEYS_CHARS_MAX);
+        const names = await readJson((await this.server.open(target, deadline, undefined)).pieces, SUBKEYS_CHARS_MAX);
         return names.filter((/** @type {string} */ name) => name.match(/^([0-9a-f]{2})+$/)).sort();
       });
     } catch (failure) {

@@ -24,6 +24,8 @@ import { AMOUNT_MAX, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
 
 /** @import { CallOptions, EventOptions, HistoryOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
+/** @import { Position } from "./positions.js" */
+/** @import { Server } from "./server.js" */
 
 const WAIT_MS = 60_000;
 const BRIDGE_WAIT_MS = 300_000;
@@ -66,15 +68,18 @@ function bridgeOf({ bridge, wrapped }) {
 const isDepositOf = (receiver, token, amount) => ({ deposit }) =>
   !!deposit && deposit.receiver === addressText(receiver) && deposit.amount === String(amount) && (deposit.token ?? null) === token;
 
+/** A request with a query can wait at the server.
+ * @template T
+ * @param {Server} server @param {number} ms @param {string} path @param {import("./endpoints.js").Query | null} query
+ * @param {(said: any) => T} read @param {Uint8Array} [body] @returns {Promise<T>} */
+const ask = (server, ms, path, query, read, body) =>
+  server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body);
+
 export class Rollup {
   #endpoints;
   #options;
-  #seen = 0; // the highest pre-block of an outcome that this object has returned
-  #seenItem = 0;
-  #mayBeDev = false; // `dsn dev` can move its time and delete pre-blocks, so its info is never reused
-  #rewinds = 0;
-  #mustAskOnce = "location" in globalThis; // a page of another origin cannot read the header DSN-Dev
-  /** @type {Map<import("./server.js").Server, number>} */
+  #mayBeDev = false; // `dsn dev` can move its time, so its info is never reused
+  /** @type {Map<Server, { history: string, item: number }>} */
   #itemsApplied = new Map();
   /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
   #recent = null;
@@ -97,7 +102,7 @@ export class Rollup {
     const info = await this.#ask("/v1/rollup", null, readInfo, waitMs);
     const { bridge = info.bridge?.contract } = this.#options;
     if (info.bridge?.contract !== bridge) throw new DsnError(`the URL names the bridge ${info.bridge?.contract ?? "none"}, expected ${bridge}`);
-    this.#noteRewinds(info);
+    this.#mayBeDev = info.rewinds !== undefined;
     return info;
   }
 
@@ -113,7 +118,7 @@ export class Rollup {
   async send(transaction, { waitMs = WAIT_MS } = {}) {
     const submission = new Submission(callArgument(transaction));
     try {
-      return this.#note(this.#checkInfo(await submission.run(this.#endpoints, durationArgument("waitMs", waitMs))));
+      return this.#checkInfo(await submission.run(this.#endpoints, durationArgument("waitMs", waitMs)));
     } catch (error) {
       this.#recent = null;
       throw error;
@@ -123,7 +128,7 @@ export class Rollup {
   /** @param {Uint8Array | string} transaction @param {Wait} options */
   async callStatus(transaction, { waitMs = WAIT_MS } = {}) {
     const status = await askCallStatus(this.#endpoints, callArgument(transaction), durationArgument("waitMs", waitMs));
-    if (status.outcome) this.#note(this.#checkInfo(status.outcome));
+    if (status.outcome) this.#checkInfo(status.outcome);
     return status;
   }
 
@@ -136,8 +141,10 @@ export class Rollup {
   /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
   async dryRun(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
     const { call, account } = await this.#prepare(signer, action, options);
-    return this.#checkInfo(await this.#ask("/v1/dry-run", { after: this.#seen }, (said) => readOutcome(said.outcome), waitMs,
-      { body: encodeCall(call, account), item: this.#seenItem }));
+    const body = encodeCall(call, account);
+    return this.#checkInfo(await this.#readState((server, ms, { history, preblock }) =>
+      ask(server, ms, "/v1/dry-run", { after: preblock, history: history || undefined }, (said) => readOutcome(said.outcome), body),
+    freshnessArgument({ waitMs })));
   }
 
   /** The call has a maximum fee of 0 and an action that no application knows, so it does nothing if someone orders it.
@@ -145,7 +152,7 @@ export class Rollup {
   async checkSigner(signer, { waitMs = WAIT_MS } = {}) {
     const address = await addressOf(signer);
     const body = await this.sign(signer, "prove that this account can sign", { maxFee: 0 });
-    const { sender, reason } = await this.#ask("/v1/dry-run", { after: 0 }, (said) => readOutcome(said.outcome), waitMs, { body });
+    const { sender, reason } = await this.#ask("/v1/dry-run", { after: 0 }, (said) => readOutcome(said.outcome), waitMs, body);
     if (sender === address) return address;
     throw new DsnError(`${address} gave no valid signature (${reason ?? `${sender} signed`}); a smart-contract wallet (EIP-1271) cannot sign calls`);
   }
@@ -163,7 +170,7 @@ export class Rollup {
     };
     const query = waitMs > 0 ? { wait: final ? "final" : "optimistic" } : null;
     try {
-      return this.#note(await this.#ask(`/v1/outcomes/${id.replace(/^0x/, "").toLowerCase()}`, query, read, waitMs));
+      return await this.#ask(`/v1/outcomes/${id.replace(/^0x/, "").toLowerCase()}`, query, read, waitMs);
     } catch (failure) {
       throw failure instanceof Refused && failure.code === "behind" ? new Unreachable(failure.message) : failure;
     }
@@ -201,9 +208,11 @@ export class Rollup {
     addressBytes(account, "account");
     integerArgument("limit", limit, 1n, PAGE_OUTCOMES_MAX);
     const after = before == null ? undefined : textArgument("before", before, /^[\d.]+$/, "the cursor of a page");
-    if (after === undefined) await this.#askForRewinds(waitMs);
-    const [seen, item] = after === undefined ? [this.#seen, this.#seenItem] : [0, 0];
-    return this.#ask("/v1/outcomes", { account, order: "desc", limit, after }, (said) => readPage(said, seen), waitMs, { item });
+    const query = { account, order: "desc", limit, after };
+    if (after !== undefined) return this.#ask("/v1/outcomes", query, (said) => readPage(said, 0), waitMs);
+    return this.#readState((server, ms, { history, preblock }) =>
+      ask(server, ms, "/v1/outcomes", { ...query, history: history || undefined }, (said) => readPage(said, preblock)),
+    freshnessArgument({ waitMs }));
   }
 
   /** @param {EventOptions} options */
@@ -211,8 +220,7 @@ export class Rollup {
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
-    const note = (/** @type {Outcome | null} */ outcome) => (outcome ? this.#note(outcome) : this.#noteGap());
-    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, durationArgument("patienceMs", patienceMs), note).connect();
+    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, durationArgument("patienceMs", patienceMs)).connect();
   }
 
   // ---- the bridge -------------------------------------------------------------------------------
@@ -289,72 +297,35 @@ export class Rollup {
 
   // ---- private ----------------------------------------------------------------------------------
 
-  /** A request with a query can wait at the server. It goes only to a server that has applied `item`.
-   * @template T
+  /** @template T
    * @param {string} path @param {import("./endpoints.js").Query | null} query @param {(said: any) => T} read
-   * @param {number} waitMs @param {{ body?: Uint8Array, item?: number }} options @returns {Promise<T>} */
-  #ask(path, query, read, waitMs, { body, item = 0 } = {}) {
+   * @param {number} waitMs @param {Uint8Array} [body] @returns {Promise<T>} */
+  #ask(path, query, read, waitMs, body) {
     /** @param {Error} failure */
     const givesUp = (failure) => isPermanent(failure) || (failure instanceof Refused && failure.status === 404 && !query?.wait);
-    return this.#endpoints.retry(async (server, ms) => {
-      await this.#checkItem(server, item, ms);
-      return server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body);
-    }, durationArgument("waitMs", waitMs), givesUp);
+    return this.#endpoints.retry((server, ms) => ask(server, ms, path, query, read, body), durationArgument("waitMs", waitMs), givesUp);
   }
 
-  /** @template T
-   * @param {(server: import("./server.js").Server, ms: number, after: number) => Promise<T>} attempt
+  /** `attempt` gets the least position to accept.
+   * @template T
+   * @param {(server: Server, ms: number, least: Position) => Promise<T>} attempt
    * @param {import("./tables.js").Freshness} freshness @returns {Promise<T>} */
-  async #readState(attempt, { final, after: given, waitMs }) {
-    if (given === undefined) await this.#askForRewinds(waitMs);
-    const [after, item] = given === undefined ? [this.#seen, final ? 0 : this.#seenItem] : [given, 0];
-    return this.#endpoints.retry(async (server, ms) => {
-      await this.#checkItem(server, item, ms);
-      return attempt(server, ms, after);
-    }, waitMs, isLasting);
+  #readState(attempt, { final, after, waitMs }) {
+    return this.#endpoints.retry((server, ms) => this.#endpoints.readAt(server, async (seen) => {
+      if (after !== undefined) return attempt(server, ms, { ...seen, preblock: after });
+      if (!final) await this.#checkItem(server, seen, ms);
+      return attempt(server, ms, seen);
+    }), waitMs, isLasting);
   }
 
   /** An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it.
-   * @param {import("./server.js").Server} server @param {number} item @param {number} ms */
-  async #checkItem(server, item, ms) {
-    if (item <= (this.#itemsApplied.get(server) ?? 0)) return;
+   * @param {Server} server @param {Position} seen @param {number} ms */
+  async #checkItem(server, { history, item }, ms) {
+    const known = this.#itemsApplied.get(server);
+    if (item <= (known?.history === history ? known.item : 0)) return;
     const applied = await server.call("/v1/rollup", (/** @type {any} */ said) => said.bridge.applied, ms);
     if (!(applied >= item)) throw new Unreachable(`${server.url}: it has not applied item-${item} yet`);
-    this.#itemsApplied.set(server, applied);
-  }
-
-  /** @param {Outcome} outcome */
-  #note(outcome) {
-    this.#seen = Math.max(this.#seen, outcome.preblock);
-    this.#seenItem = Math.max(this.#seenItem, outcome.item ?? 0);
-    return outcome;
-  }
-
-  /** The stream may have given deleted outcomes after the last info. */
-  #noteGap() {
-    this.#mayBeDev = true;
-    this.#rewinds = 0;
-  }
-
-  /** No read may wait for an outcome that `dsn rewind` has deleted.
-   * @param {Info} info */
-  #noteRewinds({ rewinds, preblock, bridge }) {
-    this.#mayBeDev = rewinds !== undefined;
-    this.#mustAskOnce = false;
-    if (rewinds === undefined || rewinds === this.#rewinds) return;
-    this.#rewinds = rewinds;
-    this.#seen = Math.min(this.#seen, preblock);
-    this.#seenItem = Math.min(this.#seenItem, bridge?.applied ?? 0);
-    this.#itemsApplied.clear();
-  }
-
-  /** @param {number} waitMs */
-  async #askForRewinds(waitMs) {
-    const servers = /** @type {import("./rollup_server.js").RollupServer[]} */ (this.#endpoints.servers);
-    const mayMissHeader = this.#mustAskOnce && this.#seen > 0;
-    if (this.#mayBeDev || mayMissHeader || servers.some((server) => server.isDev)) {
-      this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
-    }
+    this.#itemsApplied.set(server, { history, item: applied });
   }
 
   /** @param {Outcome} outcome */
@@ -446,7 +417,8 @@ export class Rollup {
       checkAnnouncements(info, this.#options);
     }
     const isOurs = async (/** @type {Outcome} */ item) => matches(item) && (!source || this.#isFrom(item, source, waitMs));
-    const search = new ItemSearch(bridgeOf(info), this.#seenItem, await this.#findNode()); // this sequencer may be behind
+    const { positions, servers, preferred } = this.#endpoints;
+    const search = new ItemSearch(bridgeOf(info), positions.of(servers[preferred].history).item, await this.#findNode()); // this sequencer may be behind
     const { first } = search;
     let isSent = false;
     this.#searches++;

@@ -1,7 +1,7 @@
 // One URL of a rollup. Each of its answers counts only if it is known to come from that rollup.
 
 import { Refused } from "./errors.js";
-import { Server } from "./server.js";
+import { Server, historyOf } from "./server.js";
 
 export const INFO_PATH = "/v1/rollup";
 const ROLLUP_STATUSES = [200, 404, 409, 410, 422]; // the others say nothing about a rollup's state
@@ -14,12 +14,14 @@ export function readAddress(said) {
 
 export class RollupServer extends Server {
   #rollup;
-  isDev = false; // an answer has come from `dsn dev`
+  #positions;
 
-  /** @param {string} url @param {string | undefined} token @param {import("./server.js").Origin} rollup */
-  constructor(url, token, rollup) {
+  /** @param {string} url @param {string | undefined} token @param {import("./server.js").Origin} rollup
+   * @param {import("./positions.js").Positions} positions */
+  constructor(url, token, rollup, positions) {
     super(url, token);
     this.#rollup = rollup;
+    this.#positions = positions;
   }
 
   /** @template T
@@ -37,7 +39,6 @@ export class RollupServer extends Server {
     if (path === "/readyz" && headers.get("DSN-Sequencer") === "unready") {
       throw new Refused(this.url + path, 503, { code: "not_ready", message: "the observer's sequencer is not ready", outcome: undefined });
     }
-    this.isDev ||= headers.get("DSN-Dev") !== null;
     const named = headers.get("DSN-Rollup");
     if (named !== null) {
       this.#rollup.check(this.url + path, readAddress(named));
@@ -46,5 +47,14 @@ export class RollupServer extends Server {
       const message = `the answer with status ${status} lacks the header DSN-Rollup`;
       throw new Refused(this.url + path, status === 200 ? 501 : 409, { code: "no_rollup", message, outcome: undefined });
     }
+    this.history = historyOf(headers) || this.history;
+  }
+
+  /** Only of the routes whose outcome a Rollup returns.
+   * @param {string} path @param {any} said @param {string} history */
+  noteAnswer(path, said, history) {
+    const hasOutcome = ["/v1/transactions", "/v1/call-status"].includes(path);
+    const outcome = path.startsWith("/v1/outcomes/") ? said : hasOutcome && said.outcome;
+    if (Number.isSafeInteger(outcome?.preblock)) this.#positions.note(history, outcome);
   }
 }

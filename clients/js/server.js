@@ -100,6 +100,9 @@ async function* readLines(pieces) {
   }
 }
 
+/** @param {Headers} headers */
+export const historyOf = (headers) => /^[0-9a-f.]{1,63}$/.exec(headers.get("DSN-History") ?? "")?.[0] ?? "";
+
 /** The rollup or the chain that all URLs of a client must serve. Unless it is given, the first answer decides. */
 export class Origin {
   constructor(kind, name) {
@@ -125,11 +128,12 @@ export class Server {
     this.url = url.replace(/\/+$/, "");
     this.headers = token ? { Authorization: `Bearer ${token}` } : {};
     this.session = new Session();
+    this.history = ""; // that a rollup's server has named last
     this.ticketPrefix = ""; // of the last ready(); empty if a resend to this server could run twice
   }
 
-  /** The body of an answer of which the head has come, and is not a refusal. */
-  async open(path, deadline, body, headers = {}) {
+  /** The body of an answer of which the head has come, and is not a refusal. With its history. It must not name another `chain`. */
+  async open(path, deadline, body, headers = {}, chain = undefined) {
     const { signal } = deadline.controller;
     const method = body === undefined ? "GET" : "POST";
     const options = { method, body, headers: { ...this.headers, ...headers }, signal, redirect: "error" };
@@ -137,6 +141,7 @@ export class Server {
     this.checkNamespace(response, path);
     try {
       this.checkOrigin(response, path);
+      if (response.headers.get("DSN-Chain")) chain?.check(this.url + path, response.headers.get("DSN-Chain"));
     } catch (error) {
       response.body?.cancel().catch(() => {});
       throw error;
@@ -144,9 +149,16 @@ export class Server {
     this.session.note(response.headers.get("DSN-Seen"));
     if (path === "/readyz") this.ticketPrefix = /^[0-9a-f]{32}$/.exec(response.headers.get("DSN-Ticket"))?.[0] ?? "";
     const pieces = readText(response, signal);
-    if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
-    return pieces;
+    const history = historyOf(response.headers);
+    if (response.status === 200) return { pieces, history };
+    const refusal = await readRefusal(response, pieces, this.url + path);
+    if (response.status === 422) this.noteAnswer(path, refusal, history);
+    throw refusal;
   }
+
+  /** Sees each answer that was read, and each refusal by the admission check.
+   * @param {string} _path @param {any} _said @param {string} _history */
+  noteAnswer(_path, _said, _history) {}
 
   /** Namespace 0 has no header. Nor has a refusal by a proxy or by access control. */
   checkNamespace(response, path) {
@@ -178,8 +190,13 @@ export class Server {
   /** What `read` makes of the answer's JSON. */
   call(path, read, ms, body) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
-    const attempt = (leftMs) =>
-      this.within(path, leftMs, async (deadline) => read(await readJson(await this.open(path, deadline, body), limit)));
+    const attempt = (leftMs) => this.within(path, leftMs, async (deadline) => {
+      const { pieces, history } = await this.open(path, deadline, body);
+      const said = await readJson(pieces, limit);
+      const result = read(said);
+      this.noteAnswer(path, said, history);
+      return result;
+    });
     return body === undefined ? this.session.read(attempt, ms) : attempt(ms);
   }
 
@@ -191,21 +208,22 @@ export class Server {
     });
   }
 
-  /** [name, data, id] of each server-sent event, for as long as they come, at most `silenceMs` apart, or until `signal`. */
-  async *events(path, silenceMs, signal) {
+  /** [name, data, id, history] of each server-sent event, for as long as they come, at most `silenceMs` apart, or until `signal`. */
+  async *events(path, silenceMs, signal, chain = undefined) {
     const deadline = new Deadline(silenceMs);
     const end = () => deadline.end();
     signal?.addEventListener("abort", end);
     try {
       let name = "";
       let id = "";
-      for await (const line of readLines(await this.open(path, deadline, undefined, { Accept: "text/event-stream" }))) {
+      const { pieces, history } = await this.open(path, deadline, undefined, { Accept: "text/event-stream" }, chain);
+      for await (const line of readLines(pieces)) {
         const [, field, value] = /^(\w+): (.*)$/.exec(line) ?? [];
         if (field === "event") name = value;
         if (field === "id") id = value;
         if (field !== "data") continue;
         deadline.stop();
-        yield [name, JSON.parse(value), id];
+        yield [name, JSON.parse(value), id, history];
         deadline.start(silenceMs);
       }
       throw new Error("the stream has ended");

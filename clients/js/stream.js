@@ -1,7 +1,8 @@
-// The stream of outcomes. It resumes after its last event, at whichever endpoint answers.
+// The stream of outcomes. It resumes after its last event, at whichever endpoint answers. If the committee was replaced, it
+// gives a gap, and then all outcomes of the new chain.
 
 import { isFailure, isPermanent, withQuery } from "./endpoints.js";
-import { Unreachable } from "./errors.js";
+import { Refused, Unreachable } from "./errors.js";
 import { pause } from "./follow.js";
 import { readOutcome } from "./outcome.js";
 import { blame } from "./server.js";
@@ -18,36 +19,58 @@ export class Stream {
   #endpoints;
   #filters;
   #patienceMs;
-  #onOutcome;
+  #history = ""; // of the connection
+  /** @type {Set<string>} A server that lags may still serve one of these histories. */
+  #left = new Set();
   #closing = new AbortController();
   /** @type {AsyncGenerator<any[]> | null} */
   #events = null;
   /** @type {import("./server.js").Server | null} */
   #server = null;
-  /** @type {any[] | null} The event that opened the connection. */
-  #first = null;
+  /** @type {any[][]} The events that opened the connection. */
+  #first = [];
 
-  /** @param {import("./endpoints.js").Endpoints} endpoints @param {import("./endpoints.js").Query} filters
-   * @param {string} cursor @param {number} patienceMs @param {(outcome: Outcome | null) => void} onOutcome Gets null for a gap. */
-  constructor(endpoints, filters, cursor, patienceMs, onOutcome) {
+  /** @param {import("./endpoints.js").RollupEndpoints} endpoints @param {import("./endpoints.js").Query} filters
+   * @param {string} cursor @param {number} patienceMs */
+  constructor(endpoints, filters, cursor, patienceMs) {
     this.cursor = cursor;
     this.#endpoints = endpoints;
     this.#filters = filters;
     this.#patienceMs = patienceMs;
-    this.#onOutcome = onOutcome;
   }
 
   async connect() {
     const { signal } = this.#closing;
-    await this.#endpoints.retry(async (server) => {
-      if (signal.aborted) throw new Unreachable("the stream is closed");
-      this.#server = server;
-      this.#events = server.events(withQuery("/v1/outcomes", { ...this.#filters, after: this.cursor || undefined }), SILENCE_MS, signal);
-      this.#first = (await this.#events.next()).value;
-    }, this.#patienceMs, (failure) => signal.aborted || isPermanent(failure));
-    const [name, , id] = this.#first ?? [];
+    this.#first = await this.#endpoints.retry((server) => this.#resume(server), this.#patienceMs,
+      (failure) => signal.aborted || isPermanent(failure));
+    const [name, , id] = this.#first[0] ?? [];
     if (name === "head" && id) this.cursor = id;
     return this;
+  }
+
+  /** @param {import("./server.js").Server} server */
+  async #resume(server) {
+    const earlier = this.#history;
+    try {
+      return [await this.#open(server, this.cursor)];
+    } catch (failure) {
+      const isNew = earlier && !["", earlier, ...this.#left].includes(server.history);
+      if (!(isNew && failure instanceof Refused && failure.code === "bad_cursor")) throw failure;
+    }
+    const first = await this.#open(server, "0");
+    this.#left.add(earlier);
+    return [["gap", null, first[2]], first];
+  }
+
+  /** @param {import("./server.js").Server} server @param {string} cursor @returns {Promise<any[]>} */
+  async #open(server, cursor) {
+    const { signal } = this.#closing;
+    if (signal.aborted) throw new Unreachable("the stream is closed");
+    this.#server = server;
+    this.#events = server.events(withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined }), SILENCE_MS, signal);
+    const first = (await this.#events.next()).value;
+    this.#history = first[3];
+    return first;
   }
 
   close() {
@@ -63,7 +86,7 @@ export class Stream {
         if (signal.aborted) return;
         const outcome = UPDATES.includes(name) && name !== "gap" ? readUpdate(data) : null;
         this.cursor = id || this.cursor;
-        if (UPDATES.includes(name)) this.#onOutcome(outcome);
+        if (outcome) this.#endpoints.positions.note(this.#history, outcome);
         if (UPDATES.includes(name)) yield /** @type {Update} */ ({ name, outcome, cursor: this.cursor });
       }
     } catch (error) {
@@ -75,7 +98,7 @@ export class Stream {
 
   /** @returns {Promise<any[]>} The next [name, data, id]. */
   async #read() {
-    while (!this.#first) {
+    while (this.#first.length === 0) {
       try {
         const event = (await this.#events?.next())?.value;
         if (event?.[0] !== "head" || (await this.#endpoints.choose()) === this.#server) return event;
@@ -86,9 +109,7 @@ export class Stream {
       await pause(RECONNECT_MS);
       await this.connect();
     }
-    const event = this.#first;
-    this.#first = null;
-    return event;
+    return /** @type {any[]} */ (this.#first.shift());
   }
 }
 

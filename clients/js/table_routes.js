@@ -8,24 +8,26 @@ import { expect } from "./outcome.js";
 import { CURSOR, encodeFilters, findTable } from "./tables.js";
 
 /** @import { Field, Row, RowPage, TableInfo } from "./index.js" */
+/** @import { Position } from "./positions.js" */
 /** @import { Server } from "./server.js" */
 /** @import { Freshness, Query } from "./tables.js" */
 
 /** Asks one server for a path with parameters.
  * @typedef {<T>(path: string, parameters: import("./endpoints.js").Query, read: (said: any) => T) => Promise<T>} Ask */
 
-/** Repeats an attempt at each server. `after` is the least pre-block to accept.
- * @typedef {<T>(attempt: (server: Server, ms: number, after: number) => Promise<T>, freshness: Freshness) => Promise<T>} Retry */
+/** Repeats an attempt at each server. `after` is the least position to accept.
+ * @typedef {<T>(attempt: (server: Server, ms: number, after: Position) => Promise<T>, freshness: Freshness) => Promise<T>} Retry */
 
 /** One attempt. `id` names the server and the finality.
- * @typedef {{ ask: Ask, url: string, id: string }} Attempt */
+ * @typedef {{ ask: Ask, server: Server, id: string }} Attempt */
 
 const TYPES_AGE_MS_MAX = 60_000; // for which the types of fields are reused; a new kernel can change them
 
 /** A proxy may drop the query, so this checks the state that each answer names.
- * @param {Server} server @param {number} ms @param {number} after @param {boolean} final @returns {Ask} */
-export const askState = (server, ms, after, final) => (path, parameters, read) =>
-  server.call(withQuery(path, { ...parameters, after, final: final || undefined, timeout_ms: serverWaitMs(ms) }), (/** @type {any} */ said) => {
+ * @param {Server} server @param {number} ms @param {Position} least @param {boolean} final @returns {Ask} */
+export const askState = (server, ms, { history, preblock: after }, final) => (path, parameters, read) =>
+  server.call(withQuery(path, { ...parameters, after, history: history || undefined, final: final || undefined,
+    timeout_ms: serverWaitMs(ms) }), (/** @type {any} */ said) => {
     expect(said.preblock >= after, `the state of pre-block ${after} or later, got that of ${said.preblock}`);
     expect(!final || said.finality === "final", "a final state");
     return read(said);
@@ -71,11 +73,16 @@ export class TableRoutes {
     return this.#run((attempt) => this.#find(attempt, name), freshness);
   }
 
-  /** @param {string} name @param {Query} query @param {Freshness} freshness */
+  /** All of one history, because an earlier page may have rows that another history never had.
+   * @param {string} name @param {Query} query @param {Freshness} freshness */
   async *pages(name, query, freshness) {
-    let [cursor, preblock] = [query.cursor, 0];
+    let [cursor, preblock, history] = [query.cursor, 0, ""];
     do {
-      const page = await this.#run((attempt) => this.#page(attempt, name, { ...query, cursor }), freshness, preblock);
+      const page = await this.#run(async (attempt) => {
+        const rows = await this.#page(attempt, name, { ...query, cursor });
+        history ||= attempt.server.history;
+        return rows;
+      }, freshness, preblock, history);
       ({ cursor, preblock } = page);
       yield page;
     } while (cursor !== null);
@@ -83,11 +90,15 @@ export class TableRoutes {
 
   /** @template T
    * @param {(attempt: Attempt) => Promise<T>} use @param {Freshness} freshness @returns {Promise<T>} */
-  #run(use, freshness, preblock = 0) {
+  #run(use, freshness, preblock = 0, history = "") {
     return this.#retry(async (server, ms, after) => {
+      if (history && after.history && after.history !== history) {
+        throw new Refused(server.url, 409, { code: "wrong_chain", message: "the rollup's chain has changed during the scan", outcome: undefined });
+      }
       const id = `${server.url} ${freshness.final}`;
+      const least = { ...after, preblock: Math.max(after.preblock, preblock) };
       try {
-        return await use({ ask: askState(server, ms, Math.max(after, preblock), freshness.final), url: server.url, id });
+        return await use({ ask: askState(server, ms, least, freshness.final), server, id });
       } catch (failure) {
         if (failure instanceof DsnError) this.#known.delete(id);
         throw failure;
@@ -105,7 +116,7 @@ export class TableRoutes {
 
   /** @param {Attempt} attempt @param {string} name */
   async #find(attempt, name) {
-    return findTable(attempt.url, await this.#list(attempt), name);
+    return findTable(attempt.server.url, await this.#list(attempt), name);
   }
 
   /** Only types that were just read can prove the caller wrong.
@@ -114,7 +125,7 @@ export class TableRoutes {
     const withFilters = (/** @type {TableInfo} */ table) => ({ table, filters: encodeFilters(query, table.key) });
     const known = this.#known.get(attempt.id);
     try {
-      if (known && performance.now() - known.time < TYPES_AGE_MS_MAX) return withFilters(findTable(attempt.url, known.tables, name));
+      if (known && performance.now() - known.time < TYPES_AGE_MS_MAX) return withFilters(findTable(attempt.server.url, known.tables, name));
     } catch (error) {
       if (!(error instanceof TypeError || error instanceof Refused)) throw error;
     }

@@ -5,7 +5,7 @@
 #include "common/http/http.h"
 #include "common/http/poller.h"
 
-#define SET_HEADERS_MAX 8u
+#define SET_HEADERS_MAX 10u
 
 struct http_server {
     struct http_server_options options;

@@ -75,6 +75,9 @@ struct http_server_options {
 #define HTTP_CHAIN_HEADER  "DSN-Chain"
 #define HTTP_CHAIN_BYTES   16u
 
+/* What a sequencer's indexes count in: that chain's digits, and on `dsn dev` a dot and the number of rewinds. */
+#define HTTP_HISTORY_HEADER "DSN-History"
+
 /* Help of the flag that sets `any_host`. */
 #define HTTP_ANY_HOST_HELP                                                                        \
     "on loopback, also answer requests whose Host or Origin names another machine; any web page " \

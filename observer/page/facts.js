@@ -107,13 +107,14 @@ function order({r, a}, at) {
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
-export function onPreblock({index, epoch, handover, round, learnt, transactions, vertices}) {
+export function onPreblock({index, digest, previous, epoch, handover, round, learnt, transactions, vertices}) {
   const last = blocks.at(-1)?.index ?? 0;
   if (index <= last) return;
+  if (last > 0 && index === last + 1 && previous !== blocks.at(-1).digest) location.reload();      // the chain has changed
   if (index > net.archive.last) compareClocks(learnt);
   /* Of those before our time we know that the rollup has them, not since when. */
   const settled = known => index <= known ? {level: 0, seen: learnt} : null, {accepted, applied, finalized} = net.rollup ?? {};
-  const block = {index, epoch, handover, round, at: learnt, transactions, posted: settled(accepted),
+  const block = {index, digest, epoch, handover, round, at: learnt, transactions, posted: settled(accepted),
     applied: settled(applied), finalized: settled(finalized)};
   blocks.push(block);
   trim(blocks, 8000);

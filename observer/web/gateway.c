@@ -249,6 +249,9 @@ static void on_header(void *context, const char *name, const char *value)
     else if (strcasecmp(name, HTTP_ROLLUP_HEADER) == 0 && forward->request != NULL &&
              base58_decode(address, BASE58_ROLLUP, value) == OK)
         http_set_header(forward->request, HTTP_ROLLUP_HEADER, value);
+    else if (strcasecmp(name, HTTP_HISTORY_HEADER) == 0 && forward->request != NULL &&
+             value[strspn(value, "0123456789abcdef.")] == '\0')
+        http_set_header(forward->request, HTTP_HISTORY_HEADER, value);
     else if (strcasecmp(name, DEV_HTTP_HEADER) == 0 && forward->request != NULL)
         http_set_unexposed_header(forward->request, DEV_HTTP_HEADER, "1");
 }

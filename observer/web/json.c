@@ -16,14 +16,15 @@ json_t *json_preblock(const struct preblock *preblock,
                       const struct digest *digest,
                       uint64_t learnt_ms)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o, s:o, s:b, s:i}", "index",
-                     number(preblock->index), "digest", json_digest(digest), "timestamp",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o, s:o, s:b, s:i, s:o}",
+                     "index", number(preblock->index), "digest", json_digest(digest), "timestamp",
                      number(preblock->timestamp), "learnt", number(learnt_ms), "round",
                      number(preblock->round), "leader", json_digest(&preblock->leader), "batches",
                      (int)preblock->batches, "transactions", (int)preblock->transactions, "bytes",
                      number(preblock->bytes), "delayed", number(preblock->delayed), "epoch",
                      number(preblock->epoch), "handover", preblock_is_handover(preblock),
-                     "namespace", preblock->namespace);
+                     "namespace", preblock->namespace, "previous",
+                     json_digest(&preblock->previous));
 }
 
 static json_t *members(const struct observer *observer)

@@ -11,6 +11,35 @@
 /* Each holds a connection, as a waiter of session.c does. */
 #define EARLY_READERS_MAX 48u
 
+/* False with the reply made, unless the chain may have pre-block `after` with the request's `digest`. If the archive does not have
+ * that index, the reader checks the next pre-block's `previous`. */
+static bool check_digest(const struct web *web,
+                         struct http_request *request,
+                         uint64_t after,
+                         bool is_ahead)
+{
+    const char *text = http_query(request, "digest");
+    struct archive_block block;
+    struct digest digest;
+
+    if (text == NULL) return true;
+    if (!hex_decode(digest.bytes, sizeof digest.bytes, text, strlen(text))) {
+        http_fail(request, 400, "bad_request", "digest: expected 64 hex digits");
+        return false;
+    }
+    const bool is_here =
+        after > 0 && after >= archive_first(web->archive) && after <= archive_last(web->archive);
+    const bool differs =
+        is_here
+            ? archive_block(web->archive, &block, after) && !digest_equal(&digest, &block.digest)
+            : is_ahead && watch_lacks_preblock(observer_watch(web->observer), after);
+    if (differs)
+        http_fail(request, 409, "wrong_chain",
+                  "the chain has changed: it has %s pre-block %" PRIu64, is_here ? "another" : "no",
+                  after);
+    return !differs;
+}
+
 /* After `after` or the header that browsers send when they connect again; else from now on. False if the request must wait. */
 static bool answer(void *owner, void *context, bool is_last)
 {
@@ -26,6 +55,7 @@ static bool answer(void *owner, void *context, bool is_last)
         return true;
     if (known != NULL) after = strtoull(known, NULL, 10);
     if (after > newest && !is_last) return false;
+    if (known == NULL && !check_digest(web, request, after, after > newest)) return true;
     if (after > newest)
         http_fail(request, 503, "behind",
                   "after: the newest pre-block that this observer knows of is %" PRIu64

@@ -36,7 +36,6 @@ static json_t *preblock_json(const struct web *web, uint64_t index)
 
     if (!archive_block(web->archive, &block, index)) return NULL;
     json_t *json = json_preblock(&block.header, &block.digest, block.learnt_ms);
-    json_object_set_new(json, "previous", json_digest(&block.header.previous));
     json_object_set_new(json, "payload", json_digest(&block.header.payload));
     web_add_stages(web, json, index);
     return json;

@@ -40,13 +40,14 @@ foreach language, names : {
     'dsn/fields.py', 'dsn/node_reader.py', 'dsn/stored_tables.py', 'dsn/table_routes.py', 'dsn/tables.py',
     'dsn/deposit_checks.py', 'dsn/handovers.py',
     'dsn/address.py', 'dsn/bridge.py', 'dsn/call.py', 'dsn/endpoints.py', 'dsn/items.py', 'dsn/origination.py', 'dsn/outcome.py',
-    'dsn/rollup.py', 'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
+    'dsn/positions.py', 'dsn/rollup.py',
+    'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
   'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js',
     'call_status.js', 'keys.js', 'receivers.js',
     'fields.js', 'node_reader.js', 'stored_tables.js', 'table_routes.js', 'tables.js',
     'deposit_checks.js', 'handovers.js',
     'address.js', 'arguments.js', 'call.js', 'endpoints.js', 'l1.js', 'origination.js', 'outcome.js', 'rollup.js', 'session.js', 'signers.js', 'stream.js',
-    'items.js', 'rollup_server.js', 'submission.js', 'tokens.js', 'withdrawals.js'],
+    'items.js', 'positions.js', 'rollup_server.js', 'submission.js', 'tokens.js', 'withdrawals.js'],
 }
   client_folder = meson.project_source_root() / 'clients' / language
   client_files = []

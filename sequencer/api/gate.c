@@ -1,4 +1,7 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "common/dev_clock.h"
 #include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
@@ -10,6 +13,23 @@ static bool is_for_other_chain(const struct http_api *api, const struct http_req
 
     hex_encode(own, chain_digest(sequencer_chain(api->sequencer), 0)->bytes, HTTP_CHAIN_BYTES);
     return wanted != NULL && strcmp(wanted, own) != 0;
+}
+
+/* False with the reply made, if the request's indexes are of another history. */
+static bool name_history(const struct http_api *api, struct http_request *request)
+{
+    const char *wanted = http_query(request, "history");
+    const uint32_t rewinds = sequencer_rewinds(api->sequencer);
+    char own[HTTP_HEADER_BYTES_MAX + 1];
+
+    hex_encode(own, chain_digest(sequencer_chain(api->sequencer), 0)->bytes, HTTP_CHAIN_BYTES);
+    if (rewinds > 0)
+        (void)snprintf(own + strlen(own), sizeof own - strlen(own), ".%" PRIu32, rewinds);
+    http_set_header(request, HTTP_HISTORY_HEADER, own);
+    if (wanted == NULL || strcmp(wanted, own) == 0) return true;
+    http_fail(request, 409, "wrong_chain", "history: the rollup's chain has changed; it is %s here",
+              own);
+    return false;
 }
 
 static bool is_submission(const struct http_request *request)
@@ -122,6 +142,7 @@ bool api_gate(void *context, struct http_request *request)
         return true;
     }
     name_rollup(api, request);
+    if (!name_history(api, request)) return true;
     if (served_is_node_path(request->path) && !octez_may_serve(api, request)) return true;
     /* A submission cannot be refused once a member has it. */
     if (!may_submit(request) || request_may_wait(request))

@@ -615,7 +615,7 @@ enum status http_api_open(struct http_api **ret_api,
     struct http_api *api = calloc(1, sizeof *api);
     const uint32_t descriptors = waiting_raise_descriptors();
     const struct http_server_options options = {
-        .common_query = "seen",
+        .common_query = "seen history",
         .may_repeat = is_added_by_observer,
         .routes = routes,
         .routes_count = sizeof routes / sizeof routes[0],

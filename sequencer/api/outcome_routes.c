@@ -215,9 +215,15 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
                               : outcomes_cursor_after(&view, is_descending ? UINT64_MAX : 0);
     if (after == NULL || after[0] == '\0') after = http_query(request, "after");
     struct outcome_cursor given;
-    const bool is_replayed = is_stream && after != NULL &&
-                             cursor_parse(&given, api->sequencer, after) == CURSOR_REPLAYED;
+    const enum cursor_origin origin =
+        after != NULL ? cursor_parse(&given, api->sequencer, after) : CURSOR_MALFORMED;
+    const bool is_replayed = is_stream && (origin == CURSOR_REPLAYED || origin == CURSOR_REWOUND);
 
+    if (origin == CURSOR_REWOUND && !is_stream) { /* a list cannot tell of a gap */
+        http_fail(request, 409, "bad_cursor",
+                  "after: dsn rewind has deleted the cursor's pre-block");
+        return true;
+    }
     /* After a rewind, the stream continues where the history ends now. */
     if (is_replayed && is_last && cursor_is_unknown(api->sequencer, &given)) after = NULL;
     const enum request_progress progress =

@@ -97,17 +97,19 @@ static void on_ready(void *context)
     if (has_more) sse_wake(stream->sse);
 }
 
-/* Only a write shows that a client has left. A sequencer that lags ends its streams, so that their clients try another one. */
+/* Only a write shows that a client has left. A sequencer that lags or was replaced ends its streams, so that their clients
+ * try another one. */
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct outcome_streams *streams = context;
-    const bool is_lagging = sequencer_lag_us(streams->sequencer) > SEQUENCER_LAG_US_MAX;
+    const bool is_stale = sequencer_lag_us(streams->sequencer) > SEQUENCER_LAG_US_MAX ||
+                          sequencer_closed(streams->sequencer) != NULL;
 
     (void)fd;
     (void)what;
     for (struct stream *stream = LIST_FIRST(&streams->list), *next; stream != NULL; stream = next) {
         next = LIST_NEXT(stream, link);
-        if (is_lagging) {
+        if (is_stale) {
             close_stream(stream);
             continue;
         }

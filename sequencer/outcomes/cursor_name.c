@@ -96,14 +96,14 @@ enum cursor_origin cursor_name_check(const struct cursor_history *history,
     if (name == 0) return CURSOR_UNNAMED;
     const uint64_t mark = name / SUMS;
     const uint64_t own = mark_of(history);
-    if (name == name_of(history, cursor, mark) && (mark == 0 || own == 0 || mark == own))
-        return CURSOR_OURS;
+    const bool is_in_chain = mark == 0 || own == 0 || mark == own;
+    if (name == name_of(history, cursor, mark) && is_in_chain) return CURSOR_OURS;
 
-    /* The mark is not compared, because the chain itself may have been rewound. */
     struct cursor_history earlier = *history;
     while (earlier.replays > u64_minus(history->replays, CURSOR_REPLAYS_MAX)) {
         earlier.replays--;
-        if (name == name_of(&earlier, cursor, mark)) return CURSOR_REPLAYED;
+        if (name == name_of(&earlier, cursor, mark))
+            return is_in_chain ? CURSOR_REPLAYED : CURSOR_REWOUND;
     }
     return CURSOR_FOREIGN;
 }

@@ -36,6 +36,7 @@ enum cursor_origin {
     CURSOR_UNNAMED,  /* it has only the places */
     CURSOR_OURS,     /* as far as the history can tell */
     CURSOR_REPLAYED, /* ours, but from before one of the last CURSOR_REPLAYS_MAX replays */
+    CURSOR_REWOUND,  /* the same, and its last pre-block is no longer in the chain */
     CURSOR_FOREIGN,  /* or damaged */
 };
 

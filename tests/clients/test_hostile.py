@@ -72,7 +72,7 @@ def ticks():
 
 
 def event(index, transactions):
-    data = json.dumps({"index": index, "digest": "00", "timestamp": 0, "transactions": transactions})
+    data = json.dumps({"index": index, "digest": "00" * 32, "timestamp": 0, "transactions": transactions})
     return OK + b"\r\nevent: preblock\ndata: " + data.encode() + b"\n\n"
 
 

@@ -166,7 +166,14 @@ static void a_mute_server_costs_the_timeout(void **state)
     begun = now_s();
     assert_int_equal(dsn_next(stream, &preblock, 0, NULL), DSN_TIMEOUT);
     check_took(begun, 0);
+    struct dsn_position position;
+    dsn_get_position(&position, stream);
+    assert_int_equal(position.index, 5);
     dsn_stream_close(stream);
+    assert_int_equal(dsn_resume(&stream, dsn, &position, &error), DSN_OK);
+    dsn_stream_close(stream);
+    position.chain[0] ^= 1;
+    assert_int_equal(dsn_resume(&stream, dsn, &position, &error), DSN_WRONG_CHAIN);
     dsn_close(dsn);
     close(mute.fd);
 }

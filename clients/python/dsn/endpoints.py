@@ -9,6 +9,7 @@ from functools import partial
 from typing import TypeVar
 
 from dsn.errors import Error, Refused, Unreachable, sum_up
+from dsn.positions import Positions
 from dsn.rollup_server import INFO_PATH, RollupServer
 from dsn.server import Origin, Server
 
@@ -77,7 +78,8 @@ class Endpoints:
 class RollupEndpoints(Endpoints):
     def __init__(self, urls: Sequence[str], token: str | None, timeout: float, address: str | None) -> None:
         self.rollup = Origin("rollup", address)
-        super().__init__(urls, token, timeout, partial(RollupServer, rollup=self.rollup))
+        self.positions = Positions()
+        super().__init__(urls, token, timeout, partial(RollupServer, rollup=self.rollup, positions=self.positions))
         self._ready_due = 0.0
 
     def choose(self) -> Server:

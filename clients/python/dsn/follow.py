@@ -1,16 +1,18 @@
 """Pre-blocks with their transactions, one after the other, from whichever observer has them."""
 
 import contextlib
+import re
 import time
 from binascii import unhexlify
 from dataclasses import dataclass
 from typing import Any, Iterator, List, Optional, Sequence
 
 from dsn.errors import Error, Refused, Unreachable, sum_up
-from dsn.server import Server, blame
+from dsn.server import Origin, Server, blame
 
 PREBLOCK_BYTES_MAX = 3 << 20  # of its batches: docs/reference/configuration.md#limits
 PAUSE_SECONDS = 0.5
+DIGEST = "[0-9a-f]{64}"
 STALE_SECONDS = 15.0  # without a pre-block, after which another observer is asked: this one may have lost the members
 
 
@@ -22,19 +24,24 @@ class PreBlock:
     transactions: List[bytes]  # in order
 
 
-def follow(servers: Sequence[Server], after: int, timeout: float, patience: float) -> Iterator[PreBlock]:
+def follow(servers: Sequence[Server], after: int, digest: Optional[str], timeout: float,
+           patience: float) -> Iterator[PreBlock]:
     """Goes on behind the last one that was taken, wherever that is possible. Ends with an Error when all observers still fail
-    `patience` seconds after the first failure, or when all say that what comes next is not kept any more."""
+    `patience` seconds after the first failure, or when all say that what comes next is not kept any more, or
+    that they have another chain. `digest` is that of pre-block `after`, if it is known."""
     deadline: Optional[float] = None  # set by a failure, cleared by a stream that works
+    chain = Origin("chain")
     while True:
         failures: List[Error] = []
         for server in servers:
+            if after == 0:  # the beginning is in every chain
+                chain.known.clear()
             try:
-                for preblock in follow_one(server, after, timeout, len(servers) > 1):
+                for preblock in follow_one(server, chain, after, digest, timeout, len(servers) > 1):
                     deadline = None
                     if preblock is not None:
                         yield preblock
-                        after = preblock.index
+                        after, digest = preblock.index, preblock.digest
             except (Refused, Unreachable) as failure:
                 failures.append(failure)
                 if deadline is None:
@@ -46,15 +53,19 @@ def follow(servers: Sequence[Server], after: int, timeout: float, patience: floa
         time.sleep(PAUSE_SECONDS)
 
 
-def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> Iterator[Optional[PreBlock]]:
+def follow_one(server: Server, chain: Origin, after: int, digest: Optional[str], timeout: float,
+               has_others: bool) -> Iterator[Optional[PreBlock]]:
     """Yields None for a heartbeat. Ends when there was nothing new for a while, and others may know more."""
     fresh = time.monotonic()
-    with contextlib.closing(server.events(f"/v1/events?after={after}", timeout)) as events:
+    path = f"/v1/events?after={after}" + (f"&digest={digest}" if digest else "")
+    with contextlib.closing(server.events(path, timeout, chain)) as events:
         for name, data in events:
             if name == "preblock":
                 after += 1
                 server.session.advance(after)
-                yield read_preblock(server, data, after, timeout)
+                preblock = read_preblock(server, data, after, digest, timeout)
+                digest = preblock.digest
+                yield preblock
                 fresh = time.monotonic()
             elif name != "state":  # which opens every stream, also one that fails right after it
                 yield None
@@ -62,24 +73,39 @@ def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> 
                     return
 
 
-def read_preblock(server: Server, event: Any, index: int, timeout: float) -> PreBlock:
+def read_preblock(server: Server, event: Any, index: int, previous: Optional[str], timeout: float) -> PreBlock:
     """Of an event, with its transactions, which come in pages."""
-    path = f"/v1/preblocks/{index}/transactions?data=1&position="
     deadline = time.monotonic() + timeout
     transactions: List[bytes] = []
     held = 0
-    with blame(server.url + path):
+    with blame(f"{server.url}/v1/preblocks/{index}"):
         if event["index"] != index:
             raise ValueError(f"sent pre-block {event['index']}, expected {index}")
         if server.namespace not in (None, theirs := event.get("namespace", 0)):
             raise ValueError(f"sent a pre-block of namespace {theirs}; expected namespace {server.namespace}")
+        if not re.fullmatch(DIGEST, event["digest"]):
+            raise ValueError("expected a digest of 64 hex digits")
+        if previous and event.get("previous", previous) != previous:
+            raise Refused(server.url, 409, "wrong_chain",
+                          f"the chain has changed: it has another pre-block {index - 1}")
         while len(transactions) < event["transactions"]:
-            page = server.call(f"{path}{len(transactions)}", read_transactions, deadline - time.monotonic())
+            page = ask_page(server, event["digest"], len(transactions), deadline - time.monotonic())
             held += sum(2 + len(transaction) for transaction in page)
             if not page or held > PREBLOCK_BYTES_MAX:
                 raise ValueError(f"{held} bytes, expected {event['transactions']} transactions in {PREBLOCK_BYTES_MAX} bytes")
             transactions += page
         return PreBlock(index, str(event["digest"]), int(event["timestamp"]), transactions)
+
+
+def ask_page(server: Server, digest: str, position: int, seconds: float) -> List[bytes]:
+    """By the digest, because the URL may lead to another chain by now."""
+    path = f"/v1/preblocks/{digest}/transactions?data=1&position={position}"
+    try:
+        return server.call(path, read_transactions, seconds)
+    except Refused as refusal:
+        if refusal.status == 404:  # the next stream says why
+            raise Unreachable(str(refusal)) from refusal
+        raise
 
 
 def read_transactions(answer: Any) -> List[bytes]:

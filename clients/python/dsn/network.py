@@ -1,6 +1,7 @@
 """A DSN network, through its observers."""
 
 import hashlib
+import re
 import time
 from binascii import unhexlify
 from collections.abc import Mapping
@@ -10,7 +11,7 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple, TypeVar
 
 from dsn.endpoints import Endpoints, is_permanent
 from dsn.errors import Refused, Unreachable, Unsure
-from dsn.follow import PAUSE_SECONDS, PreBlock, follow
+from dsn.follow import DIGEST, PAUSE_SECONDS, PreBlock, follow
 from dsn.handovers import Handovers, join_pages, newest_epoch
 from dsn.proof import Document, Lineage, ProofError, Proven, check_namespace, verify_with
 from dsn.server import Origin, Server
@@ -137,12 +138,15 @@ class Network:
             raise ProofError(f"a proof for pre-block {proven.preblock}, expected one after {after}")
         return proven
 
-    def follow(self, after: int = 0, patience: float = 60.0) -> Iterator[PreBlock]:
+    def follow(self, after: int = 0, patience: float = 60.0, *, digest: Optional[str] = None) -> Iterator[PreBlock]:
         """Every pre-block behind the one with index `after`, each once, and then the new ones as they come; it does not end by
-        itself. While observers fail it goes on with others: an Error when all did for `patience` seconds."""
+        itself. While observers fail it goes on with others: an Error when all did for `patience` seconds. Refused
+        (409 wrong_chain) when their chain lacks the last pre-block given, or pre-block `after` with this `digest`."""
         check_index("after", after)
         check_seconds("patience", patience)
-        return follow(self.servers, after, self.timeout, patience)
+        if digest is not None and not (after > 0 and isinstance(digest, str) and re.fullmatch(DIGEST, digest)):
+            raise ValueError(f"digest: expected the 64 hex digits of pre-block `after`, got {digest!r:.70}")
+        return follow(self.servers, after, digest, self.timeout, patience)
 
     def ask(self, path: str, read: Callable[[Any], T], wait: float) -> T:
         return self.first(lambda server: server.call(path, read, self.timeout), wait)

@@ -24,8 +24,9 @@ from dsn.items import ItemSearch
 from dsn.network import check_seconds, check_type
 from dsn.origination import Origination, Originations
 from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, Page, State, read_info, read_outcome, read_page, read_state
+from dsn.positions import Position
 from dsn.receivers import Receivers
-from dsn.rollup_server import RollupServer
+from dsn.rollup_server import last_history, read_at
 from dsn.server import Server
 from dsn.stream import Stream
 from dsn.submission import Submission, is_untaken
@@ -71,11 +72,8 @@ class Rollup:
         self._contract = bridge
         self._is_pinned = bool(address and bridge)
         self._lock = threading.Lock()
-        self._seen = 0  # the highest pre-block of an outcome
-        self._seen_item = 0
-        self._may_be_dev = False  # `dsn dev` can move its time and delete pre-blocks, so its info is never reused
-        self._rewinds = 0
-        self._items_applied: dict[Server, int] = {}
+        self._may_be_dev = False  # `dsn dev` can move its time, so its info is never reused
+        self._items_applied: dict[Server, Position] = {}
         self._info: tuple[Info, float] | None = None  # with its monotonic time
         self._matched: set[int] = set()  # items that a deposit or a forced call has returned
         self._searches = 0
@@ -85,7 +83,7 @@ class Rollup:
         contract = info.bridge.contract if info.bridge else "none"
         if self._contract not in (None, contract):
             raise Error(f"the URL names the bridge {contract}, expected {self._contract}")
-        self._note_rewinds(info)
+        self._may_be_dev = info.rewinds is not None
         self._info = info, time.monotonic()
         return info
 
@@ -121,7 +119,7 @@ class Rollup:
         check_call(transaction)
         check_seconds("wait", wait)
         try:
-            return self._note(self._check_info(Submission(transaction).run(self._endpoints, wait)))
+            return self._check_info(Submission(transaction).run(self._endpoints, wait))
         except Error:
             self._info = None
             raise
@@ -133,7 +131,7 @@ class Rollup:
         check_seconds("wait", wait)
         status = ask_call_status(self._endpoints, transaction, wait)
         if status.outcome is not None:
-            self._note(self._check_info(status.outcome))
+            self._check_info(status.outcome)
         return status
 
     def call(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
@@ -144,9 +142,12 @@ class Rollup:
     def dry_run(self, signer: Signer, action: str, *, max_fee: int | None = None, wait: float = 30.0) -> Outcome:
         """What the call would do now. Nothing is signed or ordered."""
         transaction = self.prepare(signer, action, max_fee=max_fee, wait=wait).encode(signer)
-        return self._check_info(self._ask("/v1/dry-run", {"after": self._seen},
-                                          lambda said: read_outcome(said["outcome"]), wait, transaction,
-                                          is_optimistic=True))
+
+        def attempt(server: Server, seconds: float, after: Position) -> Outcome:
+            return ask(server, seconds, "/v1/dry-run", {"after": after.preblock, **after.query()},
+                       lambda said: read_outcome(said["outcome"]), transaction)
+
+        return self._check_info(self._read_state(attempt, Freshness(False, None, wait)))
 
     # ---- reads ----
 
@@ -164,7 +165,7 @@ class Rollup:
 
         query = {"wait": "final" if final else "optimistic"} if wait else {}
         try:
-            return self._note(self._ask(f"/v1/outcomes/{name.removeprefix('0x').lower()}", query, read, wait))
+            return self._ask(f"/v1/outcomes/{name.removeprefix('0x').lower()}", query, read, wait)
         except Refused as refusal:
             if refusal.code == "behind":
                 raise Unreachable(str(refusal)) from refusal
@@ -174,8 +175,8 @@ class Rollup:
         """The value after pre-block `after` or a later one. The default is that of the newest outcome returned."""
         check_type("path", path, str)
 
-        def attempt(server: Server, seconds: float, index: int) -> State:
-            return ask_state(server, seconds, index, final, "/v1/state", {"path": path}, read_state)
+        def attempt(server: Server, seconds: float, least: Position) -> State:
+            return ask_state(server, seconds, least, final, "/v1/state", {"path": path}, read_state)
 
         return self._read_state(attempt, Freshness(final, after, wait))
 
@@ -194,11 +195,15 @@ class Rollup:
             raise ValueError(f"limit: expected an integer from 1 to {PAGE_OUTCOMES_MAX}, got {limit!r}")
         if before is not None and not (isinstance(before, str) and re.fullmatch("[0-9.]+", before)):
             raise ValueError(f"before: expected the cursor of a page, got {before!r}")
-        if before is None:
-            self._ask_for_rewinds(wait)
-        seen = self._seen if before is None else 0
-        query = {"account": account, "order": "desc", "limit": limit, **({} if before is None else {"after": before})}
-        return self._ask("/v1/outcomes", query, lambda said: read_page(said, seen), wait, is_optimistic=before is None)
+        query = {"account": account, "order": "desc", "limit": limit}
+        if before is not None:
+            return self._ask("/v1/outcomes", {**query, "after": before}, lambda said: read_page(said, 0), wait)
+
+        def attempt(server: Server, seconds: float, least: Position) -> Page:
+            return ask(server, seconds, "/v1/outcomes", {**query, **least.query()},
+                       lambda said: read_page(said, least.preblock))
+
+        return self._read_state(attempt, Freshness(False, None, wait))
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
                token: str | None = None, after: str | int | None = None, patience: float = 60.0) -> Stream:
@@ -207,7 +212,7 @@ class Rollup:
         check_seconds("patience", patience)
         given = {"account": account, "event": event, "kind": kind, "token": token}
         filters = {name: value for name, value in given.items() if value is not None}
-        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note_update)
+        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
 
     # ---- the bridge ----
 
@@ -311,69 +316,38 @@ class Rollup:
 
     # ---- private ----
 
-    def _ask(self, path: str, query: dict[str, Any], read: Callable[[Any], T], wait: float,
-             body: bytes | None = None, is_optimistic: bool = False) -> T:
-        def attempt(server: Server, seconds: float) -> T:
-            if is_optimistic:
-                self._check_items(server, seconds)
-            limit = {"timeout_ms": server_wait_ms(seconds)} if query else {}
-            text = urllib.parse.urlencode({**query, **limit}, safe="/")
-            return server.call(f"{path}?{text}" if text else path, read, seconds, body)
-
+    def _ask(self, path: str, query: dict[str, Any], read: Callable[[Any], T], wait: float) -> T:
         def gives_up(failure: Error) -> bool:
             is_absent = isinstance(failure, Refused) and failure.status == 404 and "wait" not in query
             return is_absent or is_permanent(failure)
 
         check_seconds("wait", wait)
-        return self._endpoints.retry(attempt, wait, gives_up)
+        return self._endpoints.retry(lambda server, seconds: ask(server, seconds, path, query, read), wait, gives_up)
 
-    def _read_state(self, attempt: Callable[[Server, float, int], T], freshness: Freshness) -> T:
-        """`attempt` gets a server, its seconds, and the least pre-block to accept."""
-        if freshness.after is None:
-            self._ask_for_rewinds(freshness.wait)
-        index = self._seen if freshness.after is None else freshness.after
+    def _read_state(self, attempt: Callable[[Server, float, Position], T], freshness: Freshness) -> T:
+        """`attempt` gets a server, its seconds, and the least position to accept."""
 
-        def attempt_fresh(server: Server, seconds: float) -> T:
-            if not freshness.final and freshness.after is None:
-                self._check_items(server, seconds)
-            return attempt(server, seconds, index)
+        def attempt_fresh(server: Server, seconds: float, seen: Position) -> T:
+            if freshness.after is not None:
+                return attempt(server, seconds, Position(seen.history, freshness.after))
+            if not freshness.final:
+                self._check_items(server, seconds, seen)
+            return attempt(server, seconds, seen)
 
-        return self._endpoints.retry(attempt_fresh, freshness.wait, is_lasting)
+        return self._endpoints.retry(lambda server, seconds: read_at(server, partial(attempt_fresh, server, seconds)),
+                                     freshness.wait, is_lasting)
 
-    def _check_items(self, server: Server, seconds: float) -> None:
+    def _check_items(self, server: Server, seconds: float, seen: Position) -> None:
         """An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it."""
-        wanted = self._seen_item
-        if self._items_applied.get(server, 0) < wanted:
+        known = self._items_applied.get(server, Position())
+        if seen.item > (known.item if known.history == seen.history else 0):
             applied = server.call("/v1/rollup", lambda said: int(said["bridge"]["applied"]), seconds)
-            if applied < wanted:
-                raise Unreachable(f"{server.url}: it has not applied item-{wanted} yet")
-            self._items_applied[server] = applied
+            if applied < seen.item:
+                raise Unreachable(f"{server.url}: it has not applied item-{seen.item} yet")
+            self._items_applied[server] = Position(seen.history, item=applied)
 
-    def _note(self, outcome: Outcome) -> Outcome:
-        with self._lock:
-            self._seen = max(self._seen, outcome.preblock)
-            self._seen_item = max(self._seen_item, outcome.item or 0)
-        return outcome
-
-    def _note_update(self, outcome: Outcome | None) -> None:
-        if outcome is None:  # a gap. The stream may have given deleted outcomes after the last info
-            self._may_be_dev, self._rewinds = True, 0
-        else:
-            self._note(outcome)
-
-    def _note_rewinds(self, info: Info) -> None:
-        """No read may wait for an outcome that `dsn rewind` has deleted."""
-        with self._lock:
-            self._may_be_dev = info.rewinds is not None
-            if info.rewinds is not None and info.rewinds != self._rewinds:
-                self._rewinds = info.rewinds
-                self._seen = min(self._seen, info.preblock)
-                self._seen_item = min(self._seen_item, info.bridge.applied if info.bridge else 0)
-                self._items_applied.clear()
-
-    def _ask_for_rewinds(self, wait: float) -> None:
-        if self._may_be_dev or any(isinstance(each, RollupServer) and each.is_dev for each in self._endpoints.servers):
-            self._note_rewinds(self._ask("/v1/rollup", {}, read_info, wait))
+    def _note(self, outcome: Outcome, history: str) -> None:
+        self._endpoints.positions.note(history, outcome.preblock, outcome.item)
 
     def _check_info(self, outcome: Outcome) -> Outcome:
         if outcome.cause in STALE_INFO_CAUSES:
@@ -477,7 +451,9 @@ class Rollup:
             self._searches += 1
         try:
             # This sequencer may be behind the items that another one has given.
-            search = ItemSearch(bridge_of(self.info(wait)), self._seen_item, self._find_node())
+            known, endpoints = bridge_of(self.info(wait)), self._endpoints
+            seen = endpoints.positions.of(last_history(endpoints.servers[endpoints.preferred]))
+            search = ItemSearch(known, seen.item, self._find_node())
             try:
                 send()
             except (Refused, Unreachable) as failure:
@@ -494,6 +470,14 @@ class Rollup:
                 self._searches -= 1
                 if self._searches == 0:
                     self._matched.clear()
+
+
+def ask(server: Server, seconds: float, path: str, query: dict[str, Any], read: Callable[[Any], T],
+        body: bytes | None = None) -> T:
+    """A request with a query can wait at the server."""
+    limit = {"timeout_ms": server_wait_ms(seconds)} if query else {}
+    text = urllib.parse.urlencode({**query, **limit}, safe="/")
+    return server.call(f"{path}?{text}" if text else path, read, seconds, body)
 
 
 def check_call(transaction: bytes) -> None:

@@ -7,7 +7,8 @@ import re
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from dsn.errors import Refused
+from dsn.errors import Refused, Unreachable
+from dsn.positions import Position, Positions
 from dsn.server import Origin, Server
 
 T = TypeVar("T")
@@ -22,11 +23,17 @@ def read_address(said: Any) -> str:
     return str(said)
 
 
+def history_of(response: http.client.HTTPResponse) -> str:
+    named = response.getheader("DSN-History", "")
+    return named if re.fullmatch(r"[0-9a-f.]{1,63}", named) else ""
+
+
 class RollupServer(Server):
-    def __init__(self, url: str, token: str | None, rollup: Origin) -> None:
+    def __init__(self, url: str, token: str | None, rollup: Origin, positions: Positions) -> None:
         super().__init__(url, token)
         self.rollup = rollup
-        self.is_dev = False  # an answer has come from `dsn dev`
+        self.positions = positions
+        self.history = ""  # that it has named last
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: bytes | None = None) -> T:
         def read_info(said: Any) -> T:
@@ -38,10 +45,37 @@ class RollupServer(Server):
     def check_origin(self, response: http.client.HTTPResponse, path: str) -> None:
         if path == "/readyz" and response.getheader("DSN-Sequencer") == "unready":
             raise Refused(self.url + path, 503, "not_ready", "the observer's sequencer is not ready")
-        self.is_dev |= response.getheader("DSN-Dev") is not None
         if (named := response.getheader("DSN-Rollup")) is not None:
             self.rollup.check(self.url + path, read_address(named))
         elif path not in (INFO_PATH, "/readyz") and response.status in ROLLUP_STATUSES:
             # A status below 500 would mean that a submission had no effect.
             raise Refused(self.url + path, 501 if response.status == 200 else 409, "no_rollup",
                           f"the answer with status {response.status} lacks the header DSN-Rollup")
+        self.history = history_of(response) or self.history
+
+    def note_answer(self, response: http.client.HTTPResponse, path: str, said: Any) -> None:
+        """Only of the routes whose outcome a Rollup returns."""
+        if path.startswith("/v1/outcomes/") and response.status == 200:
+            outcome = said
+        elif path in ("/v1/transactions", "/v1/call-status") and response.status in (200, 422):
+            outcome = said.get("outcome")
+        else:
+            return
+        if isinstance(outcome, dict) and isinstance(outcome.get("preblock"), int):
+            self.positions.note(history_of(response), outcome["preblock"], outcome.get("item"))
+
+
+def read_at(server: Server, attempt: Callable[[Position], T]) -> T:
+    """`attempt` gets the position in the server's history. It is repeated if its failure shows another history."""
+    assert isinstance(server, RollupServer)
+    history = server.history
+    try:
+        return attempt(server.positions.of(history))
+    except (Refused, Unreachable):
+        if server.history == history:
+            raise
+    return attempt(server.positions.of(server.history))
+
+
+def last_history(server: Server) -> str:
+    return server.history if isinstance(server, RollupServer) else ""

@@ -99,9 +99,10 @@ class Server:
 
     @contextlib.contextmanager
     def exchange(
-        self, path: str, seconds: float, body: Optional[bytes] = None, accept: Optional[str] = None
+        self, path: str, seconds: float, body: Optional[bytes] = None, accept: Optional[str] = None,
+        chain: Optional[Origin] = None,
     ) -> Iterator[Tuple[http.client.HTTPResponse, TimedSocket]]:
-        """An answer of which the head has come, and is not a refusal."""
+        """An answer of which the head has come, and is not a refusal. It must not name another `chain`."""
         kind = http.client.HTTPSConnection if self.parts.scheme == "https" else http.client.HTTPConnection
         with blame(self.url + path):
             connection = kind(str(self.parts.hostname), self.parts.port, timeout=seconds)
@@ -114,9 +115,14 @@ class Server:
                 response = connection.getresponse()
                 self.check_namespace(response, path)
                 self.check_origin(response, path)
+                if chain and (found := response.getheader("DSN-Chain")):
+                    chain.check(self.url + path, found)
                 self.session.note(response.getheader("DSN-Seen", ""))
                 if response.status != 200:
-                    raise read_refusal(response, self.url + path)
+                    refusal = read_refusal(response, self.url + path)
+                    if isinstance(refusal, Refused):
+                        self.note_answer(response, path, refusal.answer)
+                    raise refusal
                 yield response, line
 
     def check_namespace(self, response: http.client.HTTPResponse, path: str) -> None:
@@ -132,12 +138,18 @@ class Server:
         if self.origin and (found := response.getheader(f"DSN-{self.origin.kind}")):
             self.origin.check(self.url + path, found)
 
+    def note_answer(self, response: http.client.HTTPResponse, path: str, said: Any) -> None:
+        """Sees the JSON of each refusal, and of each answer that was read."""
+
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""
 
         def attempt(left: float) -> T:
             with self.exchange(path, left, body) as (response, _):
-                return read(read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX))
+                said = read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX)
+                result = read(said)
+                self.note_answer(response, path, said)
+                return result
 
         return self.session.read(attempt, seconds) if body is None else attempt(seconds)
 
@@ -152,9 +164,10 @@ class Server:
         """After ready(). All requests with one ticket are one submission. Empty if the server issues none."""
         return self._ticket_prefix and self._ticket_prefix + secrets.token_hex(16)
 
-    def events(self, path: str, silence: float) -> Generator[Tuple[str, Any], None, None]:
+    def events(self, path: str, silence: float,
+               chain: Optional[Origin] = None) -> Generator[Tuple[str, Any], None, None]:
         """(name, data) of each server-sent event, for as long as they come, at most `silence` seconds apart."""
-        with self.exchange(path, silence) as (response, line):
+        with self.exchange(path, silence, chain=chain) as (response, line):
             name = ""
             while True:
                 text = response.readline(EVENT_BYTES_MAX)

@@ -13,8 +13,10 @@ from functools import partial
 from typing import Any, TypeVar
 
 from dsn.endpoints import server_wait_ms
-from dsn.errors import Error
+from dsn.errors import Error, Refused
 from dsn.fields import NAME, decode_fields, parse_field, read_fields, split_fields
+from dsn.positions import Position
+from dsn.rollup_server import last_history
 from dsn.server import Server
 from dsn.tables import Freshness, Query, Row, RowPage, TableInfo, is_cursor, no_table
 
@@ -22,23 +24,23 @@ T = TypeVar("T")
 
 # Asks one server for a path with parameters. The third argument reads the answer.
 Ask = Callable[[str, dict[str, Any], Callable[[Any], Any]], Any]
-# Repeats an attempt at each server. It gives the attempt a server, its seconds, and the least pre-block to accept.
-Retry = Callable[[Callable[[Server, float, int], Any], Freshness], Any]
+# Repeats an attempt at each server. It gives the attempt a server, its seconds, and the least position to accept.
+Retry = Callable[[Callable[[Server, float, Position], Any], Freshness], Any]
 
 TYPES_SECONDS = 60.0  # for which the types of fields are reused; a new kernel can change them
 PARAMETERS = {"key": "key", "prefix": "prefix", "low": "from", "high": "to"}
 
 
-def ask_state(server: Server, seconds: float, after: int, final: bool, path: str, parameters: dict[str, Any],
+def ask_state(server: Server, seconds: float, after: Position, final: bool, path: str, parameters: dict[str, Any],
               read: Callable[[Any], T]) -> T:
     """A proxy may drop the query, so this checks the state that the answer names."""
 
     def read_fresh(said: Any) -> T:
-        if int(said["preblock"]) < after or (final and said["finality"] != "final"):
+        if int(said["preblock"]) < after.preblock or (final and said["finality"] != "final"):
             raise ValueError(f"the {said['finality']} state of pre-block {said['preblock']} is stale")
         return read(said)
 
-    query = {**parameters, "after": after, **({"final": "true"} if final else {}),
+    query = {**parameters, "after": after.preblock, **after.query(), **({"final": "true"} if final else {}),
              "timeout_ms": server_wait_ms(seconds)}
     return server.call(f"{path}?{urllib.parse.urlencode(query, safe='/', quote_via=urllib.parse.quote)}", read_fresh,
                        seconds)
@@ -71,24 +73,32 @@ class TableRoutes:
         self._known: dict[tuple[Server, bool], tuple[list[TableInfo], float]] = {}
 
     def tables(self, freshness: Freshness) -> list[TableInfo]:
-        return list(self._run(partial(self._list, freshness.final), freshness, 0))
+        return list(self._run(partial(self._list, freshness.final), freshness))
 
     def describe(self, name: str, freshness: Freshness) -> TableInfo:
-        return self._run(partial(self._find, name, freshness.final), freshness, 0)
+        return self._run(partial(self._find, name, freshness.final), freshness)
 
     def pages(self, name: str, query: Query, freshness: Freshness) -> Iterator[RowPage]:
-        preblock = 0
+        """All of one history, because an earlier page may have rows that another history never had."""
+        reached = Position()
+
+        def read_page(server: Server, ask: Ask) -> tuple[RowPage, str]:
+            return self._page(name, query, freshness.final, server, ask), last_history(server)
+
         while True:
-            page = self._run(partial(self._page, name, query, freshness.final), freshness, preblock)
+            page, history = self._run(read_page, freshness, reached)
             yield page
             if page.cursor is None:
                 return
-            query, preblock = replace(query, cursor=page.cursor), page.preblock
+            query, reached = replace(query, cursor=page.cursor), Position(reached.history or history, page.preblock)
 
-    def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, preblock: int) -> T:
-        def attempt(server: Server, seconds: float, after: int) -> T:
+    def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, reached: Position | None = None) -> T:
+        def attempt(server: Server, seconds: float, after: Position) -> T:
+            if reached and reached.history and after.history not in ("", reached.history):
+                raise Refused(server.url, 409, "wrong_chain", "the rollup's chain has changed during the scan")
+            least = replace(after, preblock=max(after.preblock, reached.preblock if reached else 0))
             try:
-                return use(server, partial(ask_state, server, seconds, max(after, preblock), freshness.final))
+                return use(server, partial(ask_state, server, seconds, least, freshness.final))
             except Error:
                 self._known.pop((server, freshness.final), None)
                 raise
