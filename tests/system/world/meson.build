@@ -7,6 +7,7 @@ system_world_sources = files(
   'operator.c',
   'plan.c',
   'record.c',
+  'replacement.c',
   'settings.c',
   'stand_in.c',
   'steps.c',

@@ -64,6 +64,7 @@ bool step_parse(struct step *ret, const char *line)
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
     add_kinds(&kinds, step_kinds);
     add_kinds(&kinds, history_step_kinds);
+    add_kinds(&kinds, replacement_step_kinds);
     add_kinds(&kinds, scripted_step_kinds);
     add_kinds(&kinds, rollup_step_kinds);
     add_kinds(&kinds, election_step_kinds);
@@ -211,6 +212,9 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
         override_kinds(&drawing.kinds, election_step_kinds);
     } else if (seed % 4 == 3) {
         override_kinds(&drawing.kinds, rollup_step_kinds);
+    } else if (seed % 16 == 9) {
+        override_kinds(&drawing.kinds, replacement_step_kinds);
+        steps_max = (steps_max + 1) / 2;
     } else if (seed % 2 == 0 || seed % 8 == 5) {
         override_kinds(&drawing.kinds, seed % 2 == 0 ? storage_step_kinds : history_step_kinds);
         if (seed % 16 == 10) override_kinds(&drawing.kinds, holder_step_kinds);

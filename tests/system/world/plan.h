@@ -51,8 +51,9 @@ struct step {
 
 /* steps.c, and steps.c in ../rollups, ../elections and ../seats. The last of each has no name. */
 extern const struct step_kind step_kinds[], storage_step_kinds[], holder_step_kinds[],
-    history_step_kinds[], scripted_step_kinds[], rollup_step_kinds[], election_step_kinds[],
-    seat_step_kinds[], large_seat_step_kinds[], open_seat_step_kinds[], adversary_step_kinds[];
+    history_step_kinds[], replacement_step_kinds[], scripted_step_kinds[], rollup_step_kinds[],
+    election_step_kinds[], seat_step_kinds[], large_seat_step_kinds[], open_seat_step_kinds[],
+    adversary_step_kinds[];
 
 uint64_t step_value(const struct step *step, const char *name);
 

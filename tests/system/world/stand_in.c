@@ -1,5 +1,6 @@
 #include "tests/system/world/stand_in.h"
 
+#include "common/format/governance.h"
 #include "common/http/http.h"
 #include "tests/system/world/machines.h"
 #include "tests/system/world/record.h"
@@ -14,6 +15,8 @@
 struct stand_in {
     namespace_t ns;
     bool runs, is_halted;
+    enum stand_in_follows follows;
+    bool is_silent;
     uint64_t lag;
     uint64_t stalled_until, down_until;
     uint64_t deposits;
@@ -26,7 +29,8 @@ static uint64_t applied(struct stand_in *stand_in)
     uint64_t *finalized = &world.namespaces[stand_in->ns].rollup.finalized;
     const struct recorded *next;
 
-    while (!stand_in->is_halted && sim_now() >= stand_in->stalled_until &&
+    while (!stand_in->is_halted && stand_in->follows == FOLLOWS_OURS &&
+           sim_now() >= stand_in->stalled_until &&
            (next = record_at(stand_in->ns, *finalized + 1)) != NULL &&
            next->seen + stand_in->lag <= sim_now())
         (*finalized)++;
@@ -55,12 +59,30 @@ static void write_value(struct writer *value, struct stand_in *stand_in, const c
     }
 }
 
+/* The values that depend on which committee the rollup follows; otherwise NULL. */
+static json_t *foreign_value(const struct stand_in *stand_in, const char *key)
+{
+    const struct digest id = namespace_chain_id(&world.first_committee.digest, stand_in->ns);
+    const struct digest name = successor_chain_key(&id, stand_in->ns);
+    char followed[sizeof CHAINS_PATH "/" + 2 * sizeof name] = CHAINS_PATH "/";
+
+    hex_encode(followed + strlen(followed), &name, sizeof name);
+    if (strcmp(key, followed) == 0 && stand_in->follows != FOLLOWS_EARLIER) return json_string("");
+    if (stand_in->follows == FOLLOWS_OURS) return NULL;
+    return strcmp(key, "/accepted") == 0 ? json_string("0000000000000007") : json_null();
+}
+
 static void get_value(void *context, struct http_request *request)
 {
     uint8_t memory[COMMITTEE_RECORD_BYTES_MAX];
     char hex[2 * sizeof memory + 1];
     struct writer value = writer_make(memory, sizeof memory);
+    json_t *foreign = foreign_value(context, http_query(request, "key"));
 
+    if (foreign != NULL) {
+        http_reply_json(request, 200, foreign);
+        return;
+    }
     write_value(&value, context, http_query(request, "key"));
     hex_encode(hex, memory, value.len);
     http_reply_json(request, 200, value.len > 0 ? json_string(hex) : json_null());
@@ -95,9 +117,14 @@ static void get_nothing(void *context, struct http_request *request)
     http_reply_json(request, 200, json_object());
 }
 
+bool stand_in_is_down(namespace_t ns)
+{
+    return stand_ins[ns].is_silent || sim_now() < stand_ins[ns].down_until;
+}
+
 static bool refuse_while_down(void *context, struct http_request *request)
 {
-    const bool is_down = sim_now() < ((struct stand_in *)context)->down_until;
+    const bool is_down = stand_in_is_down(((struct stand_in *)context)->ns);
 
     if (is_down) http_fail(request, 502, "down", "the rollup node is down");
     return is_down;
@@ -147,6 +174,20 @@ static struct stand_in *stand_in_of(const struct step *step)
         if (stand_ins[(first + i) % NAMESPACES_MAX].runs)
             return &stand_ins[(first + i) % NAMESPACES_MAX];
     return NULL;
+}
+
+bool stand_in_choose(namespace_t *ret_ns, const struct step *step)
+{
+    const struct stand_in *stand_in = stand_in_of(step);
+
+    if (stand_in != NULL) *ret_ns = stand_in->ns;
+    return stand_in != NULL;
+}
+
+void stand_in_follow(namespace_t ns, enum stand_in_follows follows, bool is_silent)
+{
+    stand_ins[ns].follows = follows;
+    stand_ins[ns].is_silent = is_silent;
 }
 
 void stand_in_stall(const struct step *step)

@@ -168,6 +168,15 @@ const struct step_kind holder_step_kinds[] = {
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 
+/* Adds to step_kinds: rollups change their committee, amid all other faults. */
+const struct step_kind replacement_step_kinds[] = {
+    {"first_rollup", STEP_SETTING, 100, setting_first_rollup,
+     {MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 80), AT_LEAST("backlog_levels", 2, 30)}},
+    {"replacement_waits", STEP_BLOCKING, 25, replacement_wait, {NAMESPACE, MEMBER, MAYBE("is_down", 1, 1, 70)}},
+    {"committee_is_replaced", STEP_BLOCKING, 25, replacement_happen, {NAMESPACE, MEMBER, MAYBE("restart", 1, 2, 20)}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+
 /* For runs in which members keep everything on slow disks, and new or wiped members fetch it. */
 const struct step_kind history_step_kinds[] = {
     {"limits", STEP_SETTING, 100, setting_limits, {MAYBE("gc_depth", 6, 49, 20), MAYBE("fetch_ms", 1000, 2000, 15)}},

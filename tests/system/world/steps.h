@@ -50,6 +50,9 @@ step_function operator_add_namespaces, operator_hand_over, operator_rekey, opera
 /* tools.c */
 step_function tools_inspect, tools_stream, tools_destroy_old_keys;
 
+/* replacement.c */
+step_function replacement_wait, replacement_happen;
+
 /* stand_in.c */
 step_function stand_in_originate, stand_in_stall, stand_in_halt, stand_in_deposit;
 
