@@ -16,6 +16,7 @@ from tests.lib.web import answer_of, ask
 GOVERNANCE = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"  # also the admin of the EVM example
 DEV_FLAGS = ("--governance", GOVERNANCE, "--bridge-timeout", 90)
 CLOSED = "the rollup follows another committee"
+REPLACED = "the rollup has replaced this committee"
 RETIRING = "about to replace this committee"
 
 

@@ -1,14 +1,21 @@
 """Tezos' generic multisig governs a rollup with a bridge. It runs the lines that `dsn upgrade propose` prints."""
 
+import contextlib
+
 from deployment import Deployment
 from guest import ARCHIVE
+from payments import sender
 from tests.lib.harness import check, step
 from tests.lib.living import LivingCluster
+from tests.lib.replaced_in_notice import KERNEL, Stage, replace_in_notice
 from tests.lib.sandbox import request
 from tests.lib.verify_rollup import with_section
 
+import dsn  # isort: skip
+
 BANK = "tests/kernel/kernel_bank.wasm"
 MEMBERS_MAX = 58  # in one transfer
+TIMEOUT_LEVELS = 10
 
 
 class Multisig:
@@ -102,3 +109,20 @@ def governance(world: Deployment) -> None:
                                 world.address, "--kernel", world.kernel, "--min-notice", "0s", code=3)
     check(f"announces kernel {handover[-1]}" in unknown.stdout, unknown.stdout)
     step("the withdrawal is claimed, and dsn verify-rollup finds the announcement in L1's receipts")
+
+
+def replaced_in_notice(world: Deployment) -> None:
+    """A multisig replaces the committee during a notice. A Python and a JavaScript program keep their records."""
+    world.prepare("inbox")
+    multisig, contract = Multisig(world), world.operator.run("deploy_bridge").split()[-1]
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", TIMEOUT_LEVELS, "--governance",
+                    multisig.address, installer=True, kernel=KERNEL)
+    world.operator.start("run_node", *ARCHIVE)
+
+    def deposit(url: str, receiver: str, mutez: int) -> None:
+        rollup = dsn.Rollup(url, tezos_url=world.l1.url, address=world.address, bridge=contract,
+                            allow_pending_upgrade=True)
+        sender(world)(rollup.deposit_operation(receiver, mutez, source=world.l1.user))
+
+    with contextlib.closing(new_network(world, "next", 4)) as network:
+        replace_in_notice(Stage(world.cluster, network, world.url, TIMEOUT_LEVELS, multisig.decide, deposit))

@@ -11,7 +11,7 @@ from examples.evm.tests.octez_history import evm_history
 from examples.evm.tests.octez_loads import evm_loads
 from examples.evm.tests.octez_migration import evm_migration
 from explorer import explorer
-from governance import governance
+from governance import governance, replaced_in_notice
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules
@@ -352,6 +352,7 @@ SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, bridge_8e774df4, payments_0c1eeabe, namespace, refutation,
                           bonds, planted, seats, explorer, verified, dishonest, failed_migration, governance, vote,
+                          replaced_in_notice,
                           l1_faults, l1_faults_dal, l1_faults_wrapped, migration, migration_dal, migration_wrapped,
                           order_book, large_slots, ignored_slots, manual, organisations, inbox_rules, traps, wrapped,
                           wrapped_pace, wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,

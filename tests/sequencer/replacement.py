@@ -13,7 +13,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, TRANSACTIONS, Cluster, Process, check, main, step, until
-from tests.lib.lost_committee import CLOSED, GOVERNANCE, RETIRING
+from tests.lib.lost_committee import CLOSED, GOVERNANCE, REPLACED, RETIRING
 from tests.lib.payments_network import BRIDGE
 from tests.lib.wallet_user import TEZ, User, signer
 from tests.lib.web import answer_of, ask, fetch
@@ -138,6 +138,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     new = User(world.new.base + 2, world.port)
     until(lambda: new.ask("/v1/call-status", lost)[1].get("status") == "never", 60,
           lambda: f"the dropped call never runs: {new.ask('/v1/call-status', lost)}")
+    check(new.get("/v1/outcomes?preblock=1&kind=transaction")["outcomes"], "the first pre-block has no outcome")
     new.ask("/v1/transactions", ran)
     check(new.get("/v1/call-status", ran)["status"] != "never", "a call of the old chain counts as not run")
     new.submit(new.call("remind 1").signed_by(ALICE))
@@ -155,6 +156,13 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     for path, body in ("/v1/call-status", lost), ("/v1/state?path=/index&final=true", None), ("/v1/transactions", lost):
         check(not fetch(old_url + path, body) and CLOSED in old.ask(path, body)[1]["message"], f"{path} is served")
     step("the old sequencer posts and serves nothing")
+    until(lambda: REPLACED in world.old.get(1, "/readyz")[1], 30, "the old member is not ready")
+    refused = world.old.run(world.old.tool("dsn"), "submit", "--transactions-url", world.old.url(1, TRANSACTIONS),
+                            "--text", "late", "--timeout", "1s", code=1)
+    check(not refused.stdout and world.new.is_ready(1), f"{refused}")
+    said = world.old.run(world.old.tool("dsn"), "doctor",
+                         *world.old.node_arguments(1, "--rollup-node-url", world.node)[1:], code=1).stdout
+    check(REPLACED in said and "lost-committee.md" in said, said)
 
     check(first_dropped(old_url) == str(last + 1), "the first dropped pre-block")
     world.start_sequencer(world.old)

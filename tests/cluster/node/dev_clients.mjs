@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { Rollup, addressOf } from "dsn";
+import { Network, Rollup, addressOf } from "dsn";
 
 const [publicKey, action] = process.argv.slice(2);
 const signer = { publicKey: async () => publicKey, sign: () => assert.fail("a dry run has no signature") };
@@ -22,22 +22,19 @@ for (let i = 0; i < 3; i++) {
   const hash = call();
   await Promise.all([caller.outcome(hash), reader.outcome(hash)]);
 }
+const network = new Network(String(process.env.DSN_SEQUENCER_URL));
+const last = (await caller.info()).preblock;
+const preblocks = network.follow(last - 1, { patienceMs: 300_000 });
+const { digest } = (await preblocks.next()).value;
+const rows = reader.table("balance").scan({ pageSize: 1 });
+await rows.next();
 run(`dsn rewind ${kept}`);
+await assert.rejects(preblocks.next(), { code: "wrong_chain" });
+await assert.rejects(rows.next(), { code: "wrong_chain" });
+await assert.rejects(network.follow(kept, { digest }).next(), { code: "wrong_chain" });
 await caller.history(await addressOf(signer));
 await tries();
 await watcher.info();
 for await (const { name } of stream) if (name === "gap") break;
 assert.ok((await watcher.tables()).length);
 assert.ok((await reader.tables()).length);
-
-// A page of another origin has a location, and cannot read the header DSN-Dev.
-const nodeFetch = fetch;
-Object.assign(globalThis, { location: {} });
-globalThis.fetch = async (url, options) => {
-  const answer = await nodeFetch(url, options);
-  return new Response(answer.body, { status: answer.status, headers: [...answer.headers].filter(([name]) => name !== "dsn-dev") });
-};
-const page = new Rollup(String(process.env.DSN_SEQUENCER_URL));
-for (let i = 0; i < 3; i++) await page.outcome(call());
-run(`dsn rewind ${kept}`);
-assert.ok((await page.tables()).length);

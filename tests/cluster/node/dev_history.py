@@ -10,19 +10,22 @@ import shutil
 import struct
 import sys
 import time
+from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_author import ALICE, OTHER, Author
 from tests.lib.dev_network import Dev, fails, finalize
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
 from tests.lib.package import javascript
-from tests.lib.web import answer_of, fetch
+from tests.lib.web import answer_of, ask, fetch
 from tests.lib.wrapped import GUEST
 
 import dsn  # isort: skip
 from dsn.address import base58_encode  # isort: skip
 
 DAY = 86400
+WAIT = 300
+WRONG_CHAIN = -8  # of libdsn
 SECTION = b"\0\2\1x"  # an empty custom section, which makes another file of a kernel
 
 
@@ -118,6 +121,42 @@ def clients_follow(author: Author) -> None:
     step("the clients sign with the new time, and wait for no deleted outcome")
 
 
+def says_changed(preblocks: Iterator[object]) -> None:
+    try:
+        check(False, f"it goes on with {next(preblocks)}")
+    except dsn.Refused as refusal:
+        check(refusal.code == "wrong_chain", f"{refusal}")
+
+
+def followers_stop(author: Author) -> None:
+    signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
+    rollup, network = dsn.Rollup(author.url), dsn.Network(author.url)
+    kept, *_, last = (rollup.call(signer, action).preblock for _ in range(4))
+    preblocks, rows = network.follow(last - 1, WAIT), rollup.table("balance").scan(page_size=1)
+    digest, cursor, _ = next(preblocks).digest, author.cursor(), next(rows)
+    export, committee = f"http://127.0.0.1:{author.base + 11}", author.directory / "net/committee.json"
+    listen = [author.build / "cli/dsn-listener", "--export-url", export, "--from-id"]
+    commands = {"listener": [*listen, last - 1, "--json"],
+                "probe": [author.build / "tests/clients_c/libdsn_probe", committee, "follow", last - 1, export]}
+    readers = [Process(command, author.directory / f"{name}.log") for name, command in commands.items()]
+    for reader in readers:
+        until(lambda reader=reader: digest in reader.log.read_text(), 60, reader.tail)
+    author.run(f"dsn rewind {kept}")
+    says_changed(preblocks)
+    says_changed(rows)
+    while rollup.call(signer, action).preblock <= last:
+        pass
+    says_changed(network.follow(last, WAIT, digest=digest))
+    check("bad_cursor" in ask(f"{author.url}/v1/outcomes?after={cursor}")[1], "a list goes on after a deleted outcome")
+    readers += [Process([*listen, last, "--from-digest", digest, *flags], author.directory / f"from-{len(flags)}.log")
+                for flags in ([], ["--committee", committee])]
+    for reader in readers:
+        check(reader.wait(60) == (reader.name == "dsn-listener") and "the chain has changed" in reader.log.read_text(),
+              reader.tail())
+    check(f"- {WRONG_CHAIN} " in readers[1].log.read_text(), readers[1].tail())
+    step("followers, scans and lists say that the chain has changed, whether it is shorter or longer")
+
+
 def repeats_an_upgrade(author: Author) -> None:
     (author.directory / "new.wasm").write_bytes(new := author.payments + SECTION)
     rollup = json.loads(answer_of(author.node + "/global/smart_rollup_address"))
@@ -183,7 +222,7 @@ def wrapped(author: Author) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
-    for part in funds_and_outcomes, reloads, advances_and_rewinds, clients_follow, repeats_an_upgrade:
+    for part in funds_and_outcomes, reloads, advances_and_rewinds, clients_follow, followers_stop, repeats_an_upgrade:
         part(author)
     (directory / "guest").mkdir()
     wrapped(Author(args.build, directory / "guest", started))
