@@ -44,6 +44,8 @@ static void on_compiler_poll(evutil_socket_t fd, short what, void *context)
     if (engine_is_compiling(ahead->shared.engine)) return;
     event_del(ahead->start.compiler_poll);
     ahead->start.resume.measured_us = clock_now_us(); /* a replay that waited is not slow */
+    if (!ahead->shared.rollup->has_state && ahead->start.takeover.foreign_level > 0)
+        log_info("optimistic: the compiler has finished; waiting for the committee's replacement");
     if (ahead->shared.rollup->has_state && !ahead->shared.rollup->stopped) ahead_take_head(ahead);
 }
 

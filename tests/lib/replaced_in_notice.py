@@ -171,7 +171,7 @@ def replace_in_notice(stage: Stage) -> None:
 
     new = Servers(stage.new, stage.node_url)
     until(lambda: CLOSED in ask(new.sequencer + "/readyz")[1], WAIT, new.process.tail)
-    until(lambda: "kernel: compil" in new.process.log.read_text(), WAIT, "the new sequencer compiles while it waits")
+    until(lambda: "the compiler has finished" in new.process.log.read_text(), WAIT, "it compiles while it waits")
     stage.old.terminate(*stage.old.nodes)
     stage.decide("--committee-next", stage.new.committee)
     due = int.from_bytes(until(lambda: stage.value("/successor"), WAIT, "the replacement waits")[:8], "little")
