@@ -94,6 +94,13 @@ static inline uint32_t config_again_levels(const struct config_bridge *packed)
  * must end. */
 #define UPGRADE_LAPSE_LEVELS 100800u
 
+/* How long after its notice a kernel or settings can still take effect: 2T for the log, and 48 days. That is seven weeks by default.
+ * The longest wait for exits on a punctual L1 is that for a doubtful receiver (exits.h), which takes 38.5 days. */
+static inline uint64_t config_stale_levels(const struct config_bridge *packed)
+{
+    return 2 * (uint64_t)packed->timeout + 48 * 14400u;
+}
+
 /* The least notice of another kernel: time to leave by the bridge against the committee's will, which takes 2T. A week, or more
  * with a longer T than the usual one; tests wait less. */
 static inline uint64_t config_upgrade_levels(const struct config_bridge *packed)

@@ -98,6 +98,11 @@ enum exits_progress exits_advance(const char *path, bool with_preblocks, int32_t
     return progress;
 }
 
+uint64_t exits_stale_level(uint64_t notice_ends)
+{
+    return notice_ends + pace_levels(config_stale_levels(&bridge));
+}
+
 /* The backlog is counted in withdrawals, and an own message as a full message of them. */
 #define BACKLOG_MAX ((uint64_t)EXITS_BACKLOG_MESSAGES_MAX * WITHDRAWALS_PER_MESSAGE)
 

@@ -26,6 +26,10 @@ enum exits_progress {
  * change. If `with_preblocks`, the pre-blocks that were accepted during the notice count like the log. */
 enum exits_progress exits_advance(const char *path, bool with_preblocks, int32_t level);
 
+/* The level at which a change lapses, whatever it still waits for. Whoever has announced it can leave a withdrawal unexecuted, and
+ * could otherwise choose a moment at which users have long forgotten the notice. */
+uint64_t exits_stale_level(uint64_t notice_ends);
+
 /* Before the step of an item of the log is committed. Items never wait for the outbox, so what they add to the backlog does not
  * count against ordered transactions: anyone could otherwise pause those for ever. */
 void exits_end_item(void);

@@ -55,15 +55,19 @@ static void install(struct bytes settings)
     debug_number("settings", settings.data[0]);
 }
 
-static void install_inbox(uint32_t notice, uint64_t number)
+static void encode_and_install(const struct config_settings *settings)
 {
-    const struct config_settings inbox = {
-        .mode = CONFIG_MODE_INBOX, .notice = notice, .number = number};
     uint8_t bytes[SETTINGS_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
 
-    config_settings_encode(&writer, &inbox);
+    config_settings_encode(&writer, settings);
     install(writer_view(&writer));
+}
+
+static void install_inbox(uint32_t notice, uint64_t number)
+{
+    encode_and_install(
+        &(struct config_settings){.mode = CONFIG_MODE_INBOX, .notice = notice, .number = number});
 }
 
 void settings_return_to_inbox(void)
@@ -94,13 +98,30 @@ static uint32_t postpone(uint32_t stored)
     return ends;
 }
 
+/* The settings in force take the number of those that lapse, so that nobody can post their certificate again. */
+static void lapse(struct reader *waiting)
+{
+    struct config_settings now, next;
+
+    settings_read(&now);
+    config_settings_decode(&next, waiting);
+    now.number = next.number;
+    encode_and_install(&now);
+}
+
 static void install_due(int32_t level)
 {
     uint8_t bytes[NEXT_BYTES_MAX];
     const uint32_t len = storage_read("/settings/next", bytes, sizeof bytes);
     struct reader reader = reader_make(bytes, len);
 
-    if (len == 0 || postpone(reader_u32(&reader)) > (uint32_t)level) return;
+    if (len == 0) return;
+    const uint32_t notice_ends = postpone(reader_u32(&reader));
+    if (notice_ends > (uint32_t)level) return;
+    if (HAS_BRIDGE && exits_stale_level(notice_ends) <= (uint32_t)level) {
+        lapse(&reader);
+        return;
+    }
     /* Not for pre-blocks: their payload may need these settings. */
     if (HAS_BRIDGE && exits_advance("/settings/next/exits", false, level) != EXITS_DONE) return;
     install((struct bytes){reader.next, reader.left});

@@ -25,8 +25,8 @@ uint64_t settings_replacement_levels(void);
 /* For a new committee, which has none of the old one's publishers. Settings that wait are cancelled. */
 void settings_return_to_inbox(void);
 
-/* First in a level: what has waited for its notice, and with a bridge for the exits (exits.h), comes into force. A governed
- * rollup leaves the mode `reveal`, however it came there. */
+/* First in a level: what has waited for its notice, and with a bridge for the exits (exits.h), comes into force, or lapses
+ * if that took too long. A governed rollup leaves the mode `reveal`, however it came there. */
 void settings_begin_level(int32_t level);
 
 /* A message's body, behind its tag. */

@@ -68,6 +68,15 @@ static void postpone(void)
     storage_write("/upgrade", &announced, sizeof announced);
 }
 
+/* A week from the earliest level at which the kernel can be ripe. */
+static uint64_t find_lapse(uint64_t now)
+{
+    const uint64_t lapses = u64_max(announced.from, now + 1) + pace_levels(UPGRADE_LAPSE_LEVELS);
+
+    return HAS_BRIDGE && announced.from > 0 ? u64_min(lapses, exits_stale_level(announced.from))
+                                            : lapses;
+}
+
 void upgrade_begin_level(int32_t level)
 {
     if (allowed && store_has(HOST_UPGRADE_ERROR_PATH, sizeof HOST_UPGRADE_ERROR_PATH - 1) > 0)
@@ -79,12 +88,13 @@ void upgrade_begin_level(int32_t level)
     const bool is_due = announced.from > 0 && announced.from <= now;
     const enum exits_progress exits =
         HAS_BRIDGE && is_due ? exits_advance("/upgrade/exits", true, level) : EXITS_DONE;
-    const uint64_t lapses = storage_read_u64(UPGRADE_LAPSE_PATH);
+    uint64_t lapses = storage_read_u64(UPGRADE_LAPSE_PATH);
 
     if (lapses == 0 || exits == EXITS_PENDING) {
-        storage_write_u64(UPGRADE_LAPSE_PATH,
-                          u64_max(announced.from, now + 1) + pace_levels(UPGRADE_LAPSE_LEVELS));
-    } else if (lapses <= now) {
+        lapses = find_lapse(now);
+        storage_write_u64(UPGRADE_LAPSE_PATH, lapses);
+    }
+    if (lapses <= now) {
         upgrade_cancel();
         return;
     }

@@ -6,7 +6,7 @@
  *   02 --> /pages/UPGRADE_INDEX ----------------+
  *
  * The next 04 takes the place of the last one and of its pages. An announcement lapses at the level in UPGRADE_LAPSE_PATH, and its
- * root becomes zero. That level moves while exits are pending, so that no user can make an announcement lapse.
+ * root becomes zero. That level moves while exits are pending, but not beyond exits_stale_level.
  * A handover that names a kernel waits until that is the announced
  * one, ripe and complete. The handover is made without it, and /fault/upgrade says so, if the last announcement has lapsed or was
  * cancelled, if the file is no kernel (module.h), or if the kernel would not go on trial as this one does (runtime/trial.h).

@@ -213,9 +213,13 @@ static void a_kernel_with_the_library_is_replaced_only_if_it_allows(void **state
 
 static void set_notice(uint32_t notice)
 {
+    struct bytes waiting;
+
     change_notice(notice);
     levels(1);
-    rig.level += chain_stretch(1400000); /* the change itself waits as long as a kernel */
+    assert_true(durable_value(&waiting, pvm_durable(rig.pvm), durable_path("/settings/next")));
+    memcpy(&rig.level, waiting.data,
+           sizeof rig.level); /* the change itself waits as long as a kernel */
     levels(1);
     assert_false(durable_has(pvm_durable(rig.pvm), durable_path("/settings/next")));
 }

@@ -9,9 +9,10 @@ foreach name, wallets : {'kernel_vault.wasm': 'tz1', 'kernel_vault_tz2.wasm': 't
     command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
 endforeach
 kernel_vault = vaults[0]
-test_upgrades = executable('test_kernel_upgrades', 'test_failures.c', 'test_governance.c', 'test_losses.c', 'test_quorum.c',
-  'test_time.c', 'follower.c', 'governor.c', 'tezos.c', 'world.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
-  c_args: '-DGOLDEN_GOVERNANCE="' + meson.project_source_root() / 'tests/golden/governance_v1.bin' + '"')
+test_upgrades = executable('test_kernel_upgrades', 'test_exit_cases.c', 'test_failures.c', 'test_governance.c', 'test_losses.c',
+  'test_quorum.c', 'test_time.c', 'follower.c', 'governor.c', 'tezos.c', 'world.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
+  c_args: ['-DGOLDEN_GOVERNANCE="' + meson.project_source_root() / 'tests/golden/governance_v1.bin' + '"',
+    '-DEXIT_CASES="' + meson.current_source_dir() / 'exit_cases.txt' + '"'])
 test('kernel_upgrades', test_upgrades, args: vaults, suite: ['kernel', 'ci'], timeout: 600)
 test('kernel_hostile_quorum', test_upgrades, args: [vaults, '1000', '1000'], suite: 'full', timeout: 1800)
 test('kernel_upgrades_3s', test_upgrades, args: vaults, env: short_blocks, suite: 'full', timeout: 600)

@@ -15,7 +15,8 @@ static const struct world_options governed = {.block_seconds = 6,
 
 static void begin_with_funds(struct world_options options)
 {
-    tezos = (struct tezos){.acknowledges = options.acknowledges, .is_diligent = true};
+    tezos_begin(options.acknowledges);
+    tezos.is_diligent = true;
     world_begin_with(options);
     deposit(0, 100);
     deposit(1, 200);
@@ -139,12 +140,12 @@ static void an_exit_in_the_last_level_of_a_notice_is_paid_first(void **unused)
     run_level_number((int32_t)announcement().from - 1);
     name_kernel();
     tezos.is_stalled = true;
-    pass_days(100);
+    pass_days(45);
     assert_false(is_upgraded() || tezos.withdrawals[1].is_paid);
 
     /* L1 cements all at once, and so drops every copy but the last. */
     tezos.is_stalled = false;
-    pass_days(50);
+    pass_days(3);
     assert_true(tezos.expired > 0 && tezos.withdrawals[1].is_paid && is_upgraded());
     end();
 }
@@ -176,7 +177,7 @@ static void a_deposit_shows_a_bridge_without_acknowledgements(void **unused)
     level();
     durable_delete(storage(), durable_path("/log/1")); /* as after 4,096 later items */
     durable_delete(storage(), durable_path("/log/2"));
-    pass_days(60);
+    pass_days(50);
     assert_false(is_ripe());
     deposit(0, 1);
     pass_days(2);
@@ -192,12 +193,48 @@ static void settings_wait_for_the_payment_too(void **unused)
     change_notice(0);
     tezos.is_stalled = true;
     level();
-    pass_days(60);
+    pass_days(50);
     assert_true(has("/settings/next"));
     tezos.is_stalled = false;
-    pass_days(50);
+    pass_days(3);
     assert_false(has("/settings/next"));
+    assert_int_equal(settings_in_force().notice, 0);
     end();
+}
+
+/* The announcer leaves a withdrawal of its own unexecuted, until the last level or one more. */
+static void a_change_lapses_seven_weeks_after_its_notice(void **unused)
+{
+    (void)unused;
+    for (int32_t is_late = 0; is_late <= 1; is_late++) {
+        uint64_t random = 0;
+
+        begin_with_funds((struct world_options){.block_seconds = 6, .acknowledges = true});
+        force(VAULT_EXIT, 1);
+        propose(NEXT_LAYOUT);
+        change_notice(0);
+        level();
+        const int32_t lapses = (int32_t)(announcement().from + 7 * WEEK / 6);
+        tezos.delays[1] = true;
+        pass_days(40);
+        tezos.delays[1] = false;
+        pass_days(1);
+        tezos.delays[1] = true;
+        pass_days(14);
+        assert_int_equal(number_at("/upgrade/lapses"), lapses);
+        tezos.delays[1] = false;
+        tezos_act(&random, rig.time + DAY);
+        run_level_number(lapses - 2 + is_late);
+        assert_true(tezos.withdrawals[1].is_paid);
+        level();
+        assert_int_equal(is_ripe(), !is_late);
+        assert_int_equal(settings_in_force().notice, is_late ? CHAIN_NOTICE : 0);
+
+        set_notice_by(1, 0); /* the same certificate */
+        level();
+        assert_false(has(PAGES) || has("/settings/next"));
+        end();
+    }
 }
 
 /* The refund to a tz5 account is sent again whenever it expires. No length of time proves that L1 has cemented it. */
@@ -215,7 +252,10 @@ static void a_receiver_that_l1_refuses_blocks_no_kernel_for_ever(void **unused)
     govern_kernel(NEXT_LAYOUT);
     level();
     pass_days(120);
-    assert_true(tezos.withdrawals[1].is_refused && !is_ripe());
+    assert_true(tezos.withdrawals[1].is_refused && !is_ripe() && !has(PAGES));
+    govern_kernel(NEXT_LAYOUT);
+    level();
+    pass_days(10);
     force(VAULT_EXIT, 1);
     while (!tezos.withdrawals[2].is_paid)
         pass_days(1);
@@ -527,6 +567,7 @@ int run_governance_tests(void)
         cmocka_unit_test(replacements_delay_no_exit_and_cancel_the_kernel),
         cmocka_unit_test(a_deposit_shows_a_bridge_without_acknowledgements),
         cmocka_unit_test(settings_wait_for_the_payment_too),
+        cmocka_unit_test(a_change_lapses_seven_weeks_after_its_notice),
         cmocka_unit_test(a_receiver_that_l1_refuses_blocks_no_kernel_for_ever),
         cmocka_unit_test(wrong_decisions_change_nothing),
         cmocka_unit_test(only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began),

@@ -1,6 +1,7 @@
 /* Goal: whatever a quorum signs and a governance decides, and however late L1 cements,
  *
  *   - funds are conserved, and a user who forces an exit within a notice is paid before another kernel runs
+ *   - a kernel or settings take effect soon after their notice or never, although their announcer floods and delays withdrawals
  *   - a governed rollup runs only its governance's kernels, and gets a new committee after a day
  *   - the application sees each transaction and timer once, under an index and a time that a replacement does not set back
  *   - a sequencer reaches L1's state, and nobody can block an upgrade for good.
@@ -10,12 +11,25 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "rollup-kernel/kernel/withdrawals.h"
 #include "sequencer/ahead/border.h"
 #include "tests/kernel/upgrades/tezos.h"
 
 #define USERS  24u
 #define TURNS  150u
 #define KERNEL "/kernel/boot.wasm"
+
+/* The longest notice that the quorum sets here, and the seven weeks after it. */
+#define RECENT          (10 * DAY + 7 * WEEK)
+
+#define ANNOUNCER_MUTEZ 2000u
+_Static_assert(ANNOUNCER_MUTEZ + USERS <= TEZOS_WITHDRAWALS_MAX, "all can be withdrawn singly");
+
+/* Of a kernel or of settings. */
+struct notice {
+    int64_t begun;
+    int64_t paused; /* seconds of trials since then */
+};
 
 static struct {
     uint64_t seed, random;
@@ -25,8 +39,10 @@ static struct {
     bool is_closed; /* it has signed the handover of this epoch */
 
     enum version announced; /* by whoever may; ALL_VERSIONS: none */
-    int64_t notice_ends;
-    int64_t successor_named; /* 0: no replacement waits */
+    struct notice kernel_notice, settings_notice;
+    uint64_t settings_number; /* of the last ones that waited */
+    uint32_t floodable;       /* mutez that the announcer may still withdraw */
+    int64_t successor_named;  /* 0: no replacement waits */
     uint64_t chains;
     bool has_new_protocol;
 
@@ -37,7 +53,7 @@ static struct {
     bool copy_has_upgrade, copy_has_undo;
 
     uint64_t items;
-    int64_t item_times[4 * TURNS];
+    int64_t item_times[12 * TURNS];
     uint8_t exited; /* users, who leave in their order */
     struct {
         uint64_t deposited;
@@ -49,7 +65,7 @@ static uint64_t first_seed, seeds;
 
 static struct {
     uint32_t upgrades, failures, exits_in_notice, replacements, open_preblocks, adoptions,
-        long_undos, expired;
+        long_undos, expired, settings, stale, full_outboxes;
 } seen;
 
 static uint32_t below(uint32_t bound)
@@ -93,24 +109,18 @@ static uint64_t first_field(const char *path)
 
 /* ---- the promises ---------------------------------------------------------------------------- */
 
-static bool is_paid(uint8_t user)
-{
-    for (uint64_t number = 1; number <= tezos.sent; number++)
-        if (tezos.withdrawals[number].user == user) return tezos.withdrawals[number].is_paid;
-    return false;
-}
-
 static void check_funds(void)
 {
-    uint64_t deposited = 0, withdrawn = 0;
+    uint64_t deposited = ANNOUNCER_MUTEZ, withdrawn = 0, exits = 0;
 
     for (uint64_t number = 1; number <= tezos.sent; number++) {
         const struct tezos_withdrawal *withdrawal = &tezos.withdrawals[number];
 
-        require(withdrawal->user == number - 1 && withdrawal->user < story.exited &&
+        withdrawn += withdrawal->mutez;
+        if (withdrawal->user == VAULT_ANNOUNCER) continue;
+        require(withdrawal->user == exits++ && withdrawal->user < story.exited &&
                     withdrawal->mutez == story.users[withdrawal->user].deposited,
                 "each exit withdraws the next user's deposits");
-        withdrawn += withdrawal->mutez;
     }
     for (uint8_t user = 0; user < USERS; user++)
         deposited += story.users[user].deposited;
@@ -147,16 +157,44 @@ static void check_forcing(bool is_calm)
             "an item is forced after a day");
 }
 
+/* When the kernel or the settings have taken effect. */
+static void check_notice(const struct notice *notice, const char *exits_promise)
+{
+    const int64_t ends = notice->begun + WEEK;
+
+    require(rig.time >= ends, "a notice takes a week");
+    require(rig.time - notice->begun - notice->paused <= (story.has_new_protocol ? 2 : 1) * RECENT,
+            "the notice was recent");
+    for (uint8_t user = 0; user < story.exited && story.users[user].asked < ends; user++) {
+        require(tezos_has_paid(user), exits_promise);
+        seen.exits_in_notice += story.users[user].asked >= notice->begun;
+    }
+}
+
+static uint64_t last_settings_number(void)
+{
+    const struct bytes last = value_at(has("/settings/next") ? "/settings/next" : "/settings");
+    struct reader reader = reader_make(last.data + last.len - sizeof(uint64_t), sizeof(uint64_t));
+
+    return reader_u64(&reader);
+}
+
+static void check_settings(uint32_t notice_before)
+{
+    if (settings_in_force().notice != notice_before) {
+        seen.settings++;
+        check_notice(&story.settings_notice, "an exit is paid before other settings hold");
+    }
+    if (has("/settings/next") && last_settings_number() != story.settings_number)
+        story.settings_notice = (struct notice){.begun = rig.time};
+    story.settings_number = last_settings_number();
+}
+
 static void check_new_kernel(void)
 {
     seen.upgrades++;
     require(runs(story.announced), "only who decides chooses the kernel");
-    require(rig.time >= story.notice_ends, "a notice takes a week");
-    for (uint8_t user = 0; user < story.exited && story.users[user].asked < story.notice_ends;
-         user++) {
-        require(is_paid(user), "an exit is paid before another kernel runs");
-        seen.exits_in_notice += story.users[user].asked >= story.notice_ends - WEEK;
-    }
+    check_notice(&story.kernel_notice, "an exit is paid before another kernel runs");
 }
 
 static void check_adoption(void)
@@ -229,8 +267,11 @@ static void pass(int64_t seconds)
 {
     const struct digest kernel = hash_at(KERNEL);
     const bool had_trial = has(UPGRADE_TRIAL_PATH);
+    const bool was_waiting = has("/upgrade/exits") && announcement().from > 0;
+    const uint32_t notice = settings_in_force().notice;
     const uint64_t epoch = chain.epoch;
     uint8_t genesis[sizeof chain.genesis];
+    const struct bytes *outbox;
 
     memcpy(genesis, chain.genesis, sizeof genesis);
     tezos_act(&story.random, rig.time + seconds + rig.block_seconds);
@@ -239,6 +280,10 @@ static void pass(int64_t seconds)
             post(index);
     level_after(seconds);
     tezos_take_outbox();
+    story.kernel_notice.paused += had_trial * seconds;
+    story.settings_notice.paused += had_trial * seconds;
+    seen.stale += was_waiting && !has(PAGES) && rig.time > story.kernel_notice.begun + 8 * WEEK;
+    seen.full_outboxes += pvm_outbox(&outbox, rig.pvm) == 100;
     if (memcmp(genesis, chain.genesis, sizeof genesis) != 0) {
         note_replacement();
     } else if (chain.epoch != epoch) {
@@ -253,6 +298,7 @@ static void pass(int64_t seconds)
             "no quorum delays a replacement");
     note_kernel(&kernel, had_trial);
     if (runs(THIEF)) return;
+    check_settings(notice);
     check_adoption();
     check_funds();
     check_application();
@@ -298,7 +344,7 @@ static void announce_version(enum version version)
 {
     (story.is_governed ? govern_kernel : propose)(version);
     story.announced = version;
-    story.notice_ends = next_time() + WEEK;
+    story.kernel_notice = (struct notice){.begun = next_time()};
 }
 
 static void name_successor(void)
@@ -325,11 +371,9 @@ static void govern(void)
 
 static void change_settings(void)
 {
-    const struct bytes last = value_at(has("/settings/next") ? "/settings/next" : "/settings");
     const uint32_t notices[] = {CHAIN_NOTICE, 0, 70000, 140000, INT32_MAX};
 
-    set_notice_by(last.data[last.len - sizeof(uint64_t)] + 1u,
-                  notices[below(story.is_governed ? 5 : 4)]);
+    set_notice_by(last_settings_number() + 1, notices[below(story.is_governed ? 5 : 4)]);
 }
 
 static void order_any(void)
@@ -346,18 +390,49 @@ static void order_any(void)
     story.withholds = story.is_governed && below(2) == 0;
 }
 
+static bool may_order(void)
+{
+    return !story.is_closed && chain.count + 2 < CHAIN_PREBLOCKS_MAX;
+}
+
+/* Through the log or in a pre-block, and at times more than the outbox of a level takes. */
+static void flood(void)
+{
+    uint32_t count = (uint32_t)u64_min(story.floodable, below(4) > 0 ? 1 + below(8) : 1900);
+
+    story.floodable -= count;
+    if (count > 0 && may_order() && below(2) == 0) {
+        order_flood(count);
+        return;
+    }
+    for (uint8_t part; count > 0; count -= part) {
+        part = (uint8_t)u64_min(count, UINT8_MAX);
+        story.item_times[story.items++] = next_time();
+        force(VAULT_FLOOD, part);
+    }
+}
+
+/* While the announcer delays its withdrawals, it mostly lets its announcements stand. */
+static bool lies_in_wait(void)
+{
+    bool *delays = &tezos.delays[VAULT_ANNOUNCER];
+
+    if (below(30) == 0) *delays = !*delays && story.floodable > 0;
+    if (below(12) == 0) flood();
+    return *delays && below(8) > 0;
+}
+
 /* Half of the time they do what brings an upgrade nearer, or hardly any would happen. */
 static void decide(void)
 {
     const struct announcement announced = announcement();
-    const bool may_order = !story.is_closed && chain.count + 2 < CHAIN_PREBLOCKS_MAX;
     uint32_t choice = below(40);
 
     if (below(2) == 0 && (digest_is_zero(&announced.root) || announced.from == 0))
         choice = digest_is_zero(&announced.root) || runs(story.announced) ? 0 : 1;
     if (choice == 0) {
         announce_version(any_version());
-    } else if (choice == 1 && may_order) {
+    } else if (choice == 1 && may_order()) {
         if (story.announced < ALL_VERSIONS && below(4) > 0)
             use_file(file_of(story.announced).data, file_of(story.announced).len);
         name_kernel();
@@ -371,7 +446,7 @@ static void decide(void)
         propose(THIEF);
     } else if (choice == 6) {
         story.withholds = false;
-    } else if (choice < 16 && may_order) {
+    } else if (choice < 16 && may_order()) {
         order_any();
     }
 }
@@ -393,7 +468,7 @@ static void take_turn(void)
     if (tezos.acknowledges) vary_cementing();
     if (below(20) == 0) add_deposit((uint8_t)(story.exited + below(USERS - story.exited)));
     if (story.exited + 1u < USERS && below(7) == 0) leave();
-    decide();
+    if (!lies_in_wait()) decide();
     if (story.is_governed && !may_be_replaced_next()) govern();
     pass(1);
     if (!runs(THIEF) && below(4) > 0) pass(1 + below(5 * DAY));
@@ -401,9 +476,13 @@ static void take_turn(void)
 
 static void pass_until(bool (*condition)(void), const char *promise)
 {
+    const struct bytes *outbox;
+
     for (int days = 0; !condition(); days += 2) {
         require(days < 200, promise);
         pass(2 * DAY);
+        while (!condition() && pvm_outbox(&outbox, rig.pvm) >= WITHDRAWALS_AGAIN_PER_LEVEL)
+            pass(1); /* more may wait */
     }
 }
 
@@ -415,14 +494,14 @@ static bool has_applied_all(void)
 
 static bool is_ripe(void)
 {
-    return announcement().from == 0;
+    return announcement().from == 0 && has(PAGES);
 }
 
 /* L1 recovers, and everybody leaves. A quorum gives up, or the governance replaces it. Who decides then gets a kernel. */
 static void finish(void)
 {
     set_slow(false);
-    tezos.is_stalled = story.withholds = false;
+    tezos.is_stalled = tezos.delays[VAULT_ANNOUNCER] = story.withholds = false;
     tezos.lateness = 0;
     tezos.is_diligent = true;
     pass(DAY);
@@ -440,7 +519,7 @@ static void finish(void)
     pass(1);
     require(runs(NEXT_LAYOUT) && has_applied_all(), "who decides gets its kernel");
     for (uint8_t user = 0; user < USERS; user++)
-        require(is_paid(user), "every exit is paid");
+        require(tezos_has_paid(user), "every exit is paid");
 }
 
 static void run_seed(uint64_t seed)
@@ -449,7 +528,8 @@ static void run_seed(uint64_t seed)
     story.seed = story.random = seed;
     story.is_governed = below(2) == 0;
     story.restlessness = (uint32_t[]){0, 1, 1, 16}[below(4)];
-    tezos = (struct tezos){.acknowledges = below(5) > 0};
+    story.floodable = (uint32_t[]){0, 0, 40, 40, 40, 40, 200, ANNOUNCER_MUTEZ}[below(8)];
+    tezos_begin(below(5) > 0);
     world_begin_with((struct world_options){
         .block_seconds = below(3) == 0 ? 3 : chain_block_seconds(),
         .ns = below(4) == 0,
@@ -459,6 +539,8 @@ static void run_seed(uint64_t seed)
     copy_state();
     for (uint8_t user = 0; user < USERS; user++)
         add_deposit(user);
+    story.item_times[story.items++] = next_time();
+    deposit(VAULT_ANNOUNCER, ANNOUNCER_MUTEZ);
     announce_version(any_version());
     pass(1);
     pass(DAY);
@@ -478,9 +560,12 @@ static void exits_are_paid_whatever_is_decided(void **unused)
     print_message(
         "%u kernels started, %u upgrades failed, %u exits in a notice, %u messages expired\n"
         "%u replacements, %u of them with a pre-block still to end, %u adoptions\n"
-        "%u undos over several levels, with timers and a sequencer\n",
+        "%u undos over several levels, with timers and a sequencer\n"
+        "%u settings took effect, %u announcements outlasted by exits, %u full outboxes\n",
         seen.upgrades, seen.failures, seen.exits_in_notice, seen.expired, seen.replacements,
-        seen.open_preblocks, seen.adoptions, seen.long_undos);
+        seen.open_preblocks, seen.adoptions, seen.long_undos, seen.settings, seen.stale,
+        seen.full_outboxes);
+    assert_true(seeds < 60 || (seen.settings > 0 && seen.stale > 0 && seen.full_outboxes > 0));
     assert_true(seeds < 60 || (seen.upgrades > 0 && seen.failures > 0 && seen.exits_in_notice > 0 &&
                                seen.expired > 0 && seen.open_preblocks > 0 && seen.long_undos > 0));
 }

@@ -11,6 +11,19 @@
 
 struct tezos tezos;
 
+void tezos_begin(bool acknowledges)
+{
+    memset(&tezos, 0, sizeof tezos);
+    tezos.acknowledges = acknowledges;
+}
+
+bool tezos_has_paid(uint8_t user)
+{
+    for (uint64_t number = 1; number <= tezos.sent; number++)
+        if (tezos.withdrawals[number].user == user) return tezos.withdrawals[number].is_paid;
+    return false;
+}
+
 static struct bytes read_withdrawal(uint64_t number, const char *key)
 {
     char path[64];
@@ -54,7 +67,9 @@ static void pay(uint64_t first)
     for (uint32_t i = 0; i < tezos.withdrawals[first].count; i++)
         tezos.withdrawals[first + i].is_paid = true;
     if (!tezos.acknowledges) return;
-    blob_add(&micheline, (uint8_t[]){5, 8, 5, 8, 0, (uint8_t)first}, 6);
+    blob_add(&micheline, (uint8_t[]){5, 8, 5, 8, 0}, 5);
+    blob_u8(&micheline, (uint8_t)(first % 64 + (first < 64 ? 0 : 128)));
+    if (first >= 64) blob_u8(&micheline, (uint8_t)(first / 64));
     from_bridge(&micheline);
 }
 
@@ -83,15 +98,23 @@ static void ask_again(uint64_t first)
     rig_junk(&rig, &again);
 }
 
+static bool is_delayed(const struct tezos_withdrawal *message)
+{
+    for (uint32_t i = 0; i < message->count; i++)
+        if (tezos.delays[message[i].user]) return true;
+    return false;
+}
+
 void tezos_act(uint64_t *random, int64_t now)
 {
     if (!tezos.is_stalled && now - CEMENTING - tezos.lateness > tezos.cemented)
         tezos.cemented = now - CEMENTING - tezos.lateness;
     for (uint64_t first = 1; first <= tezos.sent; first += tezos.withdrawals[first].count) {
         struct tezos_withdrawal *message = &tezos.withdrawals[first];
-        const bool acts = tezos.is_diligent || random_below(random, 2) == 0;
 
         if (message->is_paid) continue;
+        const bool acts =
+            !is_delayed(message) && (tezos.is_diligent || random_below(random, 2) == 0);
         if (!tezos.acknowledges) {
             if (now >= message->copies[0] + CEMENTING + (acts ? 0 : 10 * DAY)) pay(first);
         } else if (is_executable(message->copies)) {

@@ -4,7 +4,7 @@
 
 #include "tests/kernel/upgrades/world.h"
 
-#define TEZOS_WITHDRAWALS_MAX 63u
+#define TEZOS_WITHDRAWALS_MAX 8191u /* two bytes of Micheline */
 
 extern struct tezos {
     /* What a test may set. Without acknowledgements, the kernel must trust that L1 cements in time and somebody executes. */
@@ -13,6 +13,8 @@ extern struct tezos {
     int64_t lateness; /* seconds beyond the two weeks */
     bool
         is_diligent; /* somebody executes and asks again whenever that is possible, and not only at random */
+    bool delays[UINT8_MAX +
+                1]; /* by user: nobody executes a message with a withdrawal to it, or asks again */
 
     int64_t cemented; /* the time of the last cemented level */
     uint64_t sent;    /* withdrawals that were in the outbox */
@@ -28,6 +30,12 @@ extern struct tezos {
         int64_t copies[16]; /* when it was put into the outbox; 0: none, or dropped */
     } withdrawals[TEZOS_WITHDRAWALS_MAX + 1];
 } tezos;
+
+/* For a new rollup. */
+void tezos_begin(bool acknowledges);
+
+/* Of the user's first withdrawal. */
+bool tezos_has_paid(uint8_t user);
 
 /* After a level. */
 void tezos_take_outbox(void);

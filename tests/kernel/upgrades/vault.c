@@ -78,6 +78,18 @@ static void pay_out(uint8_t user)
     (void)table_delete(&accounts, &user);
 }
 
+static void flood(uint8_t withdrawals)
+{
+    const uint8_t user = VAULT_ANNOUNCER;
+    struct account account;
+
+    dsn_require(table_get(&accounts, &user, &account) && account.mutez >= withdrawals, "no funds");
+    account.mutez -= withdrawals;
+    table_put(&accounts, &user, &account);
+    while (withdrawals-- > 0)
+        (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){[2] = user}, 1);
+}
+
 static void call(const struct dsn_call *signed_call, const struct application_context *context)
 {
     see(context->preblock);
@@ -106,6 +118,7 @@ static void apply(struct bytes transaction, const struct application_context *co
     }
     if (transaction.data[0] == VAULT_WRITE_NOTE) table_put(&notes, &user, &now);
     if (transaction.data[0] == VAULT_EXIT) pay_out(user);
+    if (transaction.data[0] == VAULT_FLOOD) flood(user);
 }
 
 static void timer(const struct dsn_timer *due, const struct application_context *context)

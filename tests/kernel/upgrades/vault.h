@@ -18,7 +18,15 @@ enum {
 
 /* A transaction is one of these letters and a user, or a timer's days; an ordered one also has a serial number. A deposit's receiver is the user
  * alone. A wallet call is the exit of the user whose number is its first letter's place in the alphabet. */
-enum { VAULT_EXIT = 'e', VAULT_SET_TIMER = 't', VAULT_WRITE_NOTE = 'w', VAULT_NOTHING = 'n' };
+enum {
+    VAULT_EXIT = 'e',
+    VAULT_SET_TIMER = 't',
+    VAULT_WRITE_NOTE = 'w',
+    VAULT_NOTHING = 'n',
+    VAULT_FLOOD = 'f', /* and a count: so many withdrawals of 1 mutez by VAULT_ANNOUNCER */
+};
+
+#define VAULT_ANNOUNCER       200u /* a user */
 
 #define VAULT_MIGRATION_CALLS 4u
 #define VAULT_TIMERS          3u /* that one transaction sets */

@@ -158,6 +158,15 @@ struct announcement announcement(void)
     return announced;
 }
 
+struct config_settings settings_in_force(void)
+{
+    struct reader reader = reader_make(value_at("/settings").data, value_at("/settings").len);
+    struct config_settings settings;
+
+    config_settings_decode(&settings, &reader);
+    return settings;
+}
+
 void set_slow(bool is_slow)
 {
     durable_delete(storage(), durable_path(VAULT_SLOW_PATH));
@@ -223,17 +232,21 @@ static void date_next(int64_t ahead)
     chain.interval_ms = date < 0 ? 0 : (uint64_t)date * 1000 / (chain.count + 1);
 }
 
+static void add_transaction(struct chain_batch *batch, char letter, uint8_t argument)
+{
+    uint8_t transaction[2 + sizeof serial] = {(uint8_t)letter, argument};
+
+    serial++;
+    memcpy(transaction + 2, &serial, sizeof serial);
+    batch_add(batch, transaction, sizeof transaction);
+}
+
 static void order_batches(char letter, uint8_t days, int64_t ahead, uint32_t count)
 {
     struct chain_batch batches[2] = {0};
 
-    for (uint32_t i = 0; i < count; i++) {
-        uint8_t transaction[2 + sizeof serial] = {(uint8_t)letter, days};
-
-        serial++;
-        memcpy(transaction + 2, &serial, sizeof serial);
-        batch_add(&batches[i], transaction, sizeof transaction);
-    }
+    for (uint32_t i = 0; i < count; i++)
+        add_transaction(&batches[i], letter, days);
     date_next(ahead);
     post(chain_append(&chain, batches, count, 0)->index);
 }
@@ -254,6 +267,18 @@ void withhold_second_batch(void)
 void order_timers(uint8_t days, int64_t ahead)
 {
     order_batches(VAULT_SET_TIMER, days, ahead, 2);
+}
+
+void order_flood(uint32_t withdrawals)
+{
+    struct chain_batch batch = {0};
+
+    for (uint8_t count; withdrawals > 0; withdrawals -= count) {
+        count = (uint8_t)u64_min(withdrawals, UINT8_MAX);
+        add_transaction(&batch, VAULT_FLOOD, count);
+    }
+    date_next(0);
+    post(chain_append(&chain, &batch, 1, 0)->index);
 }
 
 void propose(enum version version)
@@ -331,7 +356,7 @@ int main(int argc, char **argv)
     const int failed =
         argc == 5 ? run_quorum_test(strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10))
                   : run_failure_tests() + run_time_tests() + run_governance_tests() +
-                        run_loss_tests() + run_quorum_test(1, 60);
+                        run_loss_tests() + run_exit_cases() + run_quorum_test(1, 60);
     world_unload();
     return failed;
 }

@@ -61,6 +61,7 @@ struct durable *storage(void);
 struct bytes value_at(const char *path);
 struct digest hash_at(const char *path);
 struct announcement announcement(void);
+struct config_settings settings_in_force(void);
 void set_slow(bool is_slow); /* VAULT_SLOW_PATH */
 
 /* These add to the next level. `ahead` is how many seconds after L1's time the pre-block is dated. */
@@ -75,6 +76,9 @@ void name_kernel(void);
 void order_timers(uint8_t days, int64_t ahead);
 void withhold_second_batch(void);
 void force_exit_by_wallet(uint8_t user);
+
+/* A pre-block in which VAULT_ANNOUNCER makes so many withdrawals. */
+void order_flood(uint32_t withdrawals);
 
 /* ---- governor.c: decisions for the next level ------------------------------------------------- */
 
@@ -115,6 +119,7 @@ int run_time_tests(void);
 int run_governance_tests(void);
 int run_adoption_tests(void); /* FIRST is the vault of release 0.4.0 */
 int run_loss_tests(void);
+int run_exit_cases(void);
 int run_quorum_test(uint64_t first, uint64_t count);
 
 #endif
