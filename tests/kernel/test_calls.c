@@ -231,12 +231,14 @@ static void only_the_bridge_gives_a_refund_address(void **state)
     assert_int_equal(status, OUTCOME_FAILED);
 }
 
-static void a_trap_of_the_engine_spends_the_call_and_costs_no_other(void **state)
+static void a_trap_of_the_engine_spends_and_charges_only_that_call(void **state)
 {
     (void)state;
     calls_begin();
     struct blob good = calls_sign((struct call_fields){.action = "keep 1"});
-    struct blob bad = calls_sign((struct call_fields){.action = "everything 0 read 4000000000"});
+    struct blob bad =
+        calls_sign((struct call_fields){.action = "everything 0 read 4000000000", .max_fee = 5000});
+    const uint64_t pool = calls_number("/state/app/pool");
     calls_order(&good);
     calls_order(&bad);
     calls_order(&bad);
@@ -246,6 +248,8 @@ static void a_trap_of_the_engine_spends_the_call_and_costs_no_other(void **state
     assert_outcome(calls_outcome(1), "failed", "trap");
     assert_outcome(calls_outcome(2), "duplicate", "trap");
     assert_outcome(calls_outcome(3), "duplicate", "none");
+    assert_int_equal(calls_outcome(1)->fee, 5000);
+    assert_int_equal(calls_number("/state/app/pool"), pool - 5000 - calls_outcome(0)->fee);
     assert_int_equal(pvm_traps(calls_rig.pvm), 2);
     assert_int_equal(calls_number("/state/app/runs"), 1);
     assert_int_equal(calls_number("/fault/skipped"), 1);
@@ -653,7 +657,7 @@ int main(void)
         cmocka_unit_test(a_small_heap_of_init_keeps_the_memory_small),
         cmocka_unit_test(a_failure_of_init_gives_its_reason),
         cmocka_unit_test(only_the_bridge_gives_a_refund_address),
-        cmocka_unit_test(a_trap_of_the_engine_spends_the_call_and_costs_no_other),
+        cmocka_unit_test(a_trap_of_the_engine_spends_and_charges_only_that_call),
         cmocka_unit_test(stored_calls_and_records_match_the_golden_file),
         cmocka_unit_test(a_failed_deposit_is_refunded),
         cmocka_unit_test(the_maximum_fee_is_never_exceeded),

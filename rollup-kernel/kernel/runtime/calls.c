@@ -225,7 +225,11 @@ static enum outcome_cause run(struct pending *pending)
     const uint32_t bytes = (uint32_t)pending->item->data.len;
     const uint64_t max_fee = pending->signed_call.max_fee;
     const uint32_t steps_max = fees_steps(&pending->fees, bytes, SANDBOX_STEPS_MAX, max_fee);
-    struct sandbox_result result = report_run(&callback, steps_max);
+    /* The engine's trap has lost the count of steps, so the call pays for all that it was allowed. */
+    struct sandbox_result result =
+        pending->item->mode == RUNTIME_TRAPPED
+            ? (struct sandbox_result){.cause = OUTCOME_CAUSE_TRAP, .steps = steps_max}
+            : report_run(&callback, steps_max);
     uint64_t fee;
 
     CHECK(fees_compute(&fee, &pending->fees, bytes, result.steps, max_fee));
@@ -250,7 +254,6 @@ static enum outcome_cause run(struct pending *pending)
 
 static enum outcome_cause execute(struct pending *pending)
 {
-    if (pending->item->mode == RUNTIME_TRAPPED) return OUTCOME_CAUSE_TRAP;
     journal_begin();
     if (!check_fee(pending)) return OUTCOME_CAUSE_FEE;
     if (pending->item->mode == RUNTIME_ADMIT) return OUTCOME_CAUSE_NONE;
