@@ -41,6 +41,8 @@ dsn_sources = files(
   'bridge/bridge_withdrawals.c',
   'bridge/deposit_guard.c',
   'bridge/dsn_bridge.c',
+  'bridge/evm_exit.c',
+  'bridge/forced_exit.c',
   'bridge/halt.c',
   'bridge/octez_client.c',
   'bridge/origination.c',

@@ -5,6 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/bridge/evm_exit.h"
 #include "cli/bridge/tez_text.h"
 #include "cli/connect.h"
 #include "cli/escaped.h"
@@ -253,7 +254,7 @@ static bool is_paid(struct session *session, const struct forced *forced)
            number_at(balance + sizeof zeros) >= FEE_WEI;
 }
 
-/* Prints an outcome of a finalized block. Anything but a success fails the session. */
+/* Prints an outcome of a finalized block. Anything but a success whose withdrawals have left fails the session. */
 static void report(struct session *session, const struct forced *forced, struct attempt outcome)
 {
     uint8_t text[TEXT_SLOTS * WORD_BYTES + 1] = {0};
@@ -266,8 +267,9 @@ static void report(struct session *session, const struct forced *forced, struct 
     escaped_print((const char *)text, strlen((const char *)text));
     printf("\n");
     session->is_sent = false;
-    session_require(session, outcome.fate == FATE_SUCCEEDED, ERR_IO,
-                    "the transaction has not succeeded");
+    if (session_require(session, outcome.fate == FATE_SUCCEEDED, ERR_IO,
+                        "the transaction has not succeeded"))
+        evm_exit_await(session, outcome.block);
 }
 
 static void fail_unknown(struct session *session, const struct forced *forced)

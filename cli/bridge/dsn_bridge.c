@@ -9,6 +9,7 @@
 #include "cli/bridge/bridge_item.h"
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
+#include "cli/bridge/forced_exit.h"
 #include "cli/bridge/octez_client.h"
 #include "cli/bridge/signed_data.h"
 #include "cli/bridge/tez_text.h"
@@ -17,6 +18,7 @@
 #include "cli/connect.h"
 #include "cli/dsn.h"
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/config/fields.h"
 #include "common/json_fields.h"
 #include "common/tezos/tezos.h"
@@ -48,7 +50,7 @@ static const struct config_field fields[] = {
      0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "5m", 1000, 86400000000, NULL,
      "how long to wait for the id of a deposit to an address, or of a forced wallet call, or for "
-     "the outcome of a forced EVM transaction",
+     "the outcome of a forced withdrawal or EVM transaction",
      0},
     PREFIX_FIELD(struct bridge_settings, prefix),
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
@@ -96,7 +98,10 @@ static const struct config_program program = {
         "deposit takes tez for a 0x address, and force pays 1 tez for a signed transaction and "
         "waits for its outcome. Exit code 1 then means that it did not succeed.\n\n"
         "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
-        "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id or "
+        "print an id for dsn outcome. A forced withdrawal then waits until it is in the outbox, "
+        "and "
+        "exits with 1 if it has failed. Exit code 3 means that the operation was sent, and no id "
+        "or "
         "outcome was found in time.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
@@ -230,12 +235,13 @@ static struct bridge_item_search begin_search(struct session *session,
     return search;
 }
 
-static void print_id(struct session *session, struct bridge_item_search *search)
+/* Returns the item's number, unless the session fails. */
+static uint64_t print_id(struct session *session, struct bridge_item_search *search)
 {
     struct error_line reason;
-    uint64_t number;
+    uint64_t number = 0;
 
-    if (session->status != OK) return;
+    if (session->status != OK) return 0;
     session->is_sent = true;
     fflush(stdout);
     /* Another rollup's node may have taken over the URL during the wait. */
@@ -249,6 +255,7 @@ static void print_id(struct session *session, struct bridge_item_search *search)
             &session->error, ERR_IO,
             "sent, but no id within --timeout (%s); check L1 before you repeat it", reason.text);
     json_decref(rollup);
+    return number;
 }
 
 static struct receiver_check begin_check(struct session *session)
@@ -312,7 +319,7 @@ static void deposit(struct session *session, const char *const *arguments)
     else
         send_in(session, "deposit", (uint64_t)funds.amount, hex);
     if (session->status == OK) printf("%s deposited\n", funds_text(&funds).text);
-    if (is_address) print_id(session, &search);
+    if (is_address) (void)print_id(session, &search);
 }
 
 /* The kernel pays a new kind of account once an item of its log has shown that kind, as this one does for its source. */
@@ -399,8 +406,10 @@ static void force(struct session *session, const char *const *arguments)
     const struct bytes call = {memory, strlen(text_hex_digits(hex)) / 2};
     const bool is_call = call.len <= sizeof memory &&
                          text_hex_decode(memory, call.len, text_view(hex)) && wallet_is_call(call);
-    if (is_call && arguments[0] != NULL && wallet_call_decode(&decoded, call))
-        check_kind(session, decoded.action);
+    const bool is_decoded = is_call && wallet_call_decode(&decoded, call);
+    if (is_decoded && arguments[0] != NULL) check_kind(session, decoded.action);
+    const bool is_exit =
+        is_decoded && forced_exit_is_one(&decoded) && begin_check(session).schemes != 0;
     bridge_guard_fee(session);
     if (is_call) search = begin_search(session, call, (struct funds){0});
     const uint64_t levels = session_forcing_levels(session);
@@ -409,7 +418,10 @@ static void force(struct session *session, const char *const *arguments)
         printf("submitted; usually takes a few L1 blocks, and is applied within %" PRIu64
                " levels if the committee censors it\n",
                levels);
-    if (is_call) print_id(session, &search);
+    if (!is_call) return;
+    const uint64_t deadline_us = clock_now_us() + settings->timeout;
+    const uint64_t item = print_id(session, &search);
+    if (is_exit) forced_exit_await(session, &decoded, item, deadline_us);
 }
 
 static void claim_locally(struct session *session,

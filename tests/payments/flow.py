@@ -124,11 +124,14 @@ def exit_with_a_rollup_node(shell, dev, rollup):
     deposit = rollup.deposit(signer.address, 3_000_000)
     rollup.outcome(deposit.id, final=True)
     balances = dsn.NodeReader(f"http://127.0.0.1:{dev.base + 3}").table("balance")
+    force = f"env -u DSN_SEQUENCER_URL dsn bridge force --source {BOB}"
+    expiring = f"$(dsn call --sign-key leaving.key --action 'withdraw 4 tez to {BOB}' --sign-only)"
+    shell.run(f"{force} {expiring}", "the exit failed (application): the balance is too low", code=1)
     mutez = balances.get(signer.address).value["balance"] - 101_000  # less both fees
-    shell.run(f"env -u DSN_SEQUENCER_URL dsn bridge force --sign-key leaving.key --max-fee 1000 --source {BOB} "
-              f"--action 'withdraw {mutez / 10**6} tez to {BOB}'")
+    shell.run(f"{force} --sign-key leaving.key --max-fee 1000 --action 'withdraw {mutez / 10**6} tez to {BOB}'",
+              "the exit is in the outbox")
     until(lambda: balances.get(signer.address).value["balance"] < 1000, 60, "the balance is withdrawn")
-    shell.run("env -u DSN_SEQUENCER_URL dsn bridge withdrawals", f"2.899 tez to {BOB}")
+    shell.run("env -u DSN_SEQUENCER_URL dsn bridge withdrawals", f": {mutez / 10**6} tez to {BOB}")
     step("a balance is found and withdrawn with a rollup node alone")
 
 

@@ -112,7 +112,8 @@ class Scene:
         command = [self.build / "cli/dsn", "bridge", "--rollup-node-url", self.l1, "--timeout", "30m"]
         done = subprocess.run([*command, *map(str, words)], env=evm.environment(), capture_output=True, text=True,
                               check=False)
-        check(done.returncode in (0, 1), f"dsn bridge {words}: exit code {done.returncode}: {done.stderr}")
+        waits = done.returncode == 3 and "which moves with each new block" in done.stderr
+        check(done.returncode in (0, 1) or waits, f"dsn bridge {words}: exit code {done.returncode}: {done.stderr}")
         return done.stdout + done.stderr
 
     def deposit(self, account: Account, tez: int) -> None:

@@ -3,12 +3,14 @@
 
 import hashlib
 import http.server
+import itertools
 import json
 import pathlib
 import re
 import struct
 import sys
 import threading
+from collections.abc import Callable
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, older
@@ -20,6 +22,7 @@ PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash 
 ISSUER, ISSUER_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
 TICKET_HASH = "e5c5c9b72110c091da61a016c8155d36b897d4aa"  # the contract's id for `Pair 7 (Some 0xabcd)`
 TZA, TZ5 = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU", "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
+EVM_FEE_ADDRESS = "132a72ba4676795e1e91e2e5a7eb81d401c5c153"  # of the transaction whose hash is zeros
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
 CEMENTED = "/global/last_cemented_commitment"
 EXECUTABLE = "/local/outbox/pending/executable"
@@ -60,9 +63,10 @@ unavailable = set()
 
 class Node(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        answer = routes.get(self.path)
+        path = self.path if self.path in routes else self.path.rpartition("/")[0] + "/*"
+        answer = routes.get(path)
         body = json.dumps(answer() if callable(answer) else answer).encode()
-        status = 200 if self.path in routes or self.path.startswith(VALUE) else 404
+        status = 200 if path in routes or self.path.startswith(VALUE) else 404
         self.send_response(503 if self.path in unavailable else status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -332,6 +336,36 @@ def forces_only_a_payable_withdrawal(dsn, cluster):
     step("a forced withdrawal needs a kind of receiver that the kernel knows")
 
 
+def follows_an_exit(dsn: Callable[..., str], directory: pathlib.Path) -> None:
+    transfer, before, block = directory / "transfer", dict(routes), "B" + "L" * 50
+    final, state = VALUE.replace("head", "finalized"), VALUE.replace("head", block)
+
+    def item() -> str:
+        call = re.findall("0x([0-9a-f]+)", transfer.read_text())[0]
+        return f"{struct.pack('<I', 70).hex()}{'00' * 21}05050a{len(call) // 2:08x}{call}"
+
+    def force(code: int, words: str) -> None:
+        transfer.unlink(missing_ok=True)
+        said = dsn("a", "force", "--action", f"withdraw 1 tez to {USER}", "--sign-key", directory / "tz1.key",
+                   "--max-fee", 1, "--timeout", "1m" if code < 3 else "2s", code=code)
+        check(words in said and ("is in the outbox" in said) == (code == 0), said)
+
+    routes.update({"/global/block/finalized/hash": block, final + "/log": f"{1:016x}", final + "/log/1": item,
+                   state + "/log/1": item, state + "/state/bridge": "00" * 16, state + "/state/calls": None,
+                   state + "/state/withdrawals": f"{5000:016x}", state + "/withdrawals": f"{1600:016x}",
+                   state + "/state/spent/0/*": None})
+    force(3, "waits for the committee to order it; the kernel forces it by level 73")
+    routes[state + "/state/bridge"] = "01" + "00" * 15
+    force(1, "the kernel refused the exit")
+    routes[state + "/state/spent/0/*"] = ""
+    force(3, "waits for room in the outbox, in a queue of 3400")
+    routes[state + "/withdrawals"] = f"{5000:016x}"
+    force(0, "id item-1")
+    routes.clear()
+    routes.update(before)
+    step("force succeeds only for an exit in the outbox")
+
+
 def explains_refusals(cluster, url):
     dsn, owner = cluster.tool("dsn"), "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
     said = cluster.run(dsn, "bridge", "claim", owner, "--rollup-node-url", url, code=1).stderr
@@ -387,6 +421,23 @@ def serves_a_guest(dsn, directory):
     step("a wrapped kernel")
 
 
+def follows_an_evm_exit(dsn: Callable[..., str]) -> None:
+    final, levels = VALUE.replace("head", "finalized"), itertools.count(0, 15)
+    slots = f"{final}/evm/slots/{EVM_FEE_ADDRESS}/"
+    routes.update({VALUE + "/dsn/wrapper": b"DSNW".ljust(224, b"\0").hex(),
+                   VALUE + "/evm/config/ticketer": "00" * 20,
+                   "/global/block/head/level": lambda: next(levels), slots + "*": None,
+                   slots + "0" * 64: f"{9 << 8 | 1:064x}", final + "/dsn/state/out": f"{300:016x}"})
+    for queue, sent, code, words in (("c50182012c09", 1, 3, "queue of 299 withdrawals, which moves with each new block"),
+                                     ("c50182012c08", 1, 0, "succeeded"),
+                                     ("c782012c82012c09", 200, 3, "queue of 100 withdrawals; ask later"),
+                                     ("c782012c82012c09", 300, 0, "succeeded")):
+        routes.update({final + "/evm/outbox/queue": queue, final + "/dsn/out/sent": f"{sent:016x}"})
+        said = dsn("a", "outcome", "00" * 32, "--timeout", "1m" if sent == 1 else "1ms", code=code)
+        check(words in said, said)
+    step("an EVM exit has succeeded only once it is in the outbox")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -409,12 +460,14 @@ def test(args, directory, clusters):
     needs_a_refund(dsn, cluster)
     reads_receivers(dsn, directory)
     forces_only_a_payable_withdrawal(dsn, cluster)
+    follows_an_exit(dsn, directory)
     explains_tz5(dsn, directory)
     heeds_announcements(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
     shows_the_end_of_a_wait(cluster, flags[1])
     explains_refusals(cluster, flags[1])
     serves_a_guest(dsn, directory)
+    follows_an_evm_exit(dsn)
 
 
 main(__doc__, test)
