@@ -128,6 +128,7 @@ nav:
       - docs/spec/upgrades.md
       - docs/spec/governance.md
       - docs/spec/tables.md
+      - docs/spec/wrapper-delay.md
       - docs/spec/guest-inbox.md
       - docs/spec/wrapper.md
       - docs/spec/posting.md

@@ -39,8 +39,8 @@ core=$(sources_in $kernel apply blake2b bridge bundle chain config crypto dsn_ke
     governance successor)
 loop=$(sources_in $kernel/apps outbox run state)
 builtin=$(sources_in $kernel/apps counter log)
-wrapper=$(sources_in $kernel/wrapper clock delayed entry environment level life message_calls offer outbox plan pointers \
-    progress queue root run_limits setup store_calls undo)
+wrapper=$(sources_in $kernel/wrapper clock delayed entry environment factor level life message_calls offer outbox plan \
+    pointers progress queue root run_limits setup store_calls undo)
 runtime=$(sources_in $kernel/runtime calls entry fault fees heap journal layout migration records report runtime sandbox \
     spent timers trial)
 tables="$(sources_in common/tables page reader schema) $kernel/apps/tables.c

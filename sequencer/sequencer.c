@@ -133,11 +133,12 @@ static void log_halt(struct sequencer *sequencer)
 
 static void warn_of_wrapper(uint32_t version)
 {
-    if (version > 2) return;
-    log_warn("rollup: its wrapper has version %" PRIu32 ", %sunder which users can corrupt the "
-             "guest's state; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup",
+    if (wrapped_known_fault(version) == NULL) return;
+    log_warn("rollup: its wrapper has version %" PRIu32 ", %sunder which %s; "
+             "upgrade it: docs/operate/upgrading.md#a-wrapped-rollup",
              version,
-             version == 1 ? "which can lose deposits and acknowledged transactions, and " : "");
+             version == 1 ? "which can lose deposits and acknowledged transactions, and " : "",
+             wrapped_known_fault(version));
 }
 
 static void on_state(void *context,

@@ -120,12 +120,13 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
         return found(rollup, "start a sequencer with this --namespace, or wait for its first post",
                      "the rollup has applied none of %" PRIu64 " pre-blocks", certified);
     const uint32_t wrapper = read->progress.options.version;
-    if (read->is_wrapped && wrapper <= 2)
+    if (read->is_wrapped && wrapped_known_fault(wrapper) != NULL)
         return found(rollup, "wrap the guest again: docs/operate/upgrading.md#a-wrapped-rollup",
                      "%s has applied %" PRIu64 " pre-blocks to a wrapped kernel of version %u, "
-                     "%sunder which users can corrupt the guest's state",
+                     "%sunder which %s",
                      url, applied, wrapper,
-                     wrapper == 1 ? "which can lose deposits and transactions, and " : "");
+                     wrapper == 1 ? "which can lose deposits and transactions, and " : "",
+                     wrapped_known_fault(wrapper));
     if (rollup->is_for_sale &&
         !deciders_exclude_quorum(&(struct server){url, url, "", "", rollup->timeout_us}, read))
         return found(rollup, "reduce the seats with dsn election open",

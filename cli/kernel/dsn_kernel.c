@@ -385,11 +385,11 @@ static enum status check_faults(struct bytes wasm,
                               "%s: would lose the failed deposit of a tza account; rebuild it with "
                               "this release, or pass --force",
                               path);
-    if (wrapped_read_options(&options, wasm) && options.version <= 2)
+    if (wrapped_read_options(&options, wasm) && wrapped_known_fault(options.version) != NULL)
         return error_line_set(error, ERR_CONFIG,
-                              "%s: under wrapper version %u, users can corrupt the guest's state; "
+                              "%s: under wrapper version %u, %s; "
                               "wrap the bare guest again with dsn kernel wrap, or pass --force",
-                              path, options.version);
+                              path, options.version, wrapped_known_fault(options.version));
     return kernel_check_loads(path, wasm, error);
 }
 

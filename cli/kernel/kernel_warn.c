@@ -8,18 +8,20 @@ void kernel_warn_of_wrapper(const char *program, struct bytes wasm)
 {
     struct wrapped_options options;
 
-    if (!wrapped_read_options(&options, wasm) || options.version > 2) return;
+    if (!wrapped_read_options(&options, wasm) || wrapped_known_fault(options.version) == NULL)
+        return;
     (void)fflush(stdout);
-    fprintf(stderr,
-            "%s: warning: under wrapper version %u, users can corrupt the guest's state, by making "
-            "it stop at a limit between two writes. %sWrap the bare guest again with dsn kernel "
-            "wrap, and upgrade a running rollup to the result\n",
-            program, options.version,
-            options.version == 1
-                ? "That version can lose equal deposits of one L1 block, the messages behind a "
-                  "trap, and a list that it splits between levels; work that the guest has stored "
-                  "can stop it for good. "
-                : "");
+    fprintf(
+        stderr,
+        "%s: warning: under wrapper version %u, %s%s. %sWrap the bare guest again with dsn kernel "
+        "wrap, and upgrade a running rollup to the result\n",
+        program, options.version, wrapped_known_fault(options.version),
+        options.version <= 2 ? ", by making it stop at a limit between two writes" : "",
+        options.version == 1
+            ? "That version can lose equal deposits of one L1 block, the messages behind a "
+              "trap, and a list that it splits between levels; work that the guest has stored "
+              "can stop it for good. "
+            : "");
 }
 
 enum status kernel_check_loads(const char *path, struct bytes wasm, struct error_line *error)

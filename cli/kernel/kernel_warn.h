@@ -4,7 +4,7 @@
 
 #include "common/config/config.h"
 
-/* If it has an earlier wrapper, under which users can corrupt the guest's state. */
+/* If it has an earlier wrapper with a known fault. */
 void kernel_warn_of_wrapper(const char *program, struct bytes wasm);
 
 /* ERR_CONFIG with a line that names --force. */

@@ -15,7 +15,7 @@
 #include "common/format/format.h"
 
 /* Of the options and of the wrapper's storage. A wrapper installs no successor with a lower one. */
-#define WRAPPED_VERSION 3u
+#define WRAPPED_VERSION 4u
 
 #define WRAPPED_START   "\0asm\1\0\0\0\0"
 #define WRAPPED_NAME    "\13dsn.wrapped"
@@ -60,6 +60,15 @@ static inline bool wrapped_read_options(struct wrapped_options *ret_options, str
         return false;
     memcpy(ret_options, file.data + WRAPPED_OPTIONS_AT, sizeof *ret_options);
     return ret_options->version > 0;
+}
+
+/* Completes "a wrapper under which ...". NULL for a version without a known fault. */
+static inline const char *wrapped_known_fault(uint32_t version)
+{
+    if (version <= 2) return "users can corrupt the guest's state";
+    return version == 3
+               ? "users can flood the guest without its fees, and keep its stored work from ending"
+               : NULL;
 }
 
 /* The wrapper's part of the memory. The guest's address 0 follows it. */
@@ -253,8 +262,8 @@ struct wrapped_progress {
     uint64_t held_end;
     uint32_t misses; /* consecutive levels in which the guest has read none of the messages */
 
-    uint32_t drops_in_row; /* transactions that were dropped at a limit, since one was applied */
-    uint32_t retries;      /* only version 2 uses it */
+    uint32_t exceeded; /* transactions that were dropped at a limit, or needed a factor on it */
+    uint32_t retries;  /* only version 2 uses it */
 
     /* L1's block time as items have shown it, or 0, and the item from which it is measured next. */
     uint32_t block_seconds;
@@ -286,12 +295,24 @@ struct wrapped_progress {
     uint64_t base_steps; /* at most what a level costs apart from its transactions; 0: unknown */
 
     uint32_t next_kind; /* an empty level or a probe that is due; otherwise 0 */
-    uint32_t zero;
+
+    /* The level's step limit is multiplied by 2 to the first power. The second is what its transaction's own count gives. */
+    uint16_t factor_log;
+    uint16_t own_factor_log;
 
     /* Bit N: a level ends after N + 1 further transactions. */
     uint8_t ends[WRAPPED_LEVEL_MESSAGES_MAX / 8];
+
+    /* Version 3 ends here. Of the last transaction that had a level to itself. */
+    struct digest single;
+    uint32_t has_exceeded; /* 0 or 1: it counts in `exceeded` when it is finished */
+    uint32_t list_read;    /* its messages that the guest has read */
+    uint32_t list_worth;   /* those to give again if this run is undone, or 0 */
+    uint32_t list_max;     /* those that the guest gets after such an undo; 0: all */
+
+    uint64_t exceeded_week; /* of the guest's time, in which the counts below /dsn/exceeded began */
 };
-_Static_assert(sizeof(struct wrapped_progress) == 504, "the size of /dsn/wrapper");
+_Static_assert(sizeof(struct wrapped_progress) == 560, "the size of /dsn/wrapper");
 
 #define WRAPPED_PROGRESS_BYTES_MIN 224u
 

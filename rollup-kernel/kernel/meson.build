@@ -77,6 +77,7 @@ wrapper_files = kernel_wrapper_sources + files(
   'wrapper/clock.h',
   'wrapper/delayed.h',
   'wrapper/environment.h',
+  'wrapper/factor.h',
   'wrapper/guest.h',
   'wrapper/level.h',
   'wrapper/life.h',

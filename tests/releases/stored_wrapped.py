@@ -80,7 +80,7 @@ def upgrade_ahead_of_l1(rollup, kernel):
         check(status == 429 and "upgrade is final" in refusal["message"], f"{status} {refusal}")
     rollup.wait(lambda: rollup.figure("saved_index") == answer["preblock"], "the state is saved")
     rollup.start_sequencer()
-    rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 3, "it names today's wrapper")
+    rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 4, "it names today's wrapper")
     answer = rollup.submit(listed(b"t", b"never read"))
     check(answer["has_read"] is (False if answer["has_run"] else None), f"{answer}")
     return external(*sent, b"t")
@@ -121,6 +121,7 @@ def upgrade_from_version_2(rollup, kernel):
 def upgrade_from_version_3(rollup, kernel):
     """The release's wrapper takes a list first. Returns the messages."""
     check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 3, "the version of the release's wrapper")
+    check_warnings(rollup.cluster, rollup, "version 3, under which users can flood")
     parts, upgrade = (b"one list", b"of two messages"), rollup.upgrade_message(kernel)
     for message in listed(*parts), upgrade:
         rollup.submit(message)

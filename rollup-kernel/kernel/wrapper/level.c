@@ -102,7 +102,9 @@ static void end_level(void)
 {
     progress_set(WRAPPED_IN_LEVEL, false);
     progress.levels++;
-    if (progress_has(WRAPPED_LEVEL_ENDED) && offer_is_in_list()) return;
+    if (progress_has(WRAPPED_LEVEL_ENDED) && offer_is_in_list() &&
+        !plan_ends_list(progress.used.steps))
+        return;
     if (progress_has(WRAPPED_HAS_INSTALLED)) progress_set(WRAPPED_IS_NEW_KERNEL, true);
     outbox_release(offer_is_item());
     undo_forget();
@@ -142,7 +144,7 @@ void level_take_over(const struct wrapped_options *before)
 {
     if (before->version == 1) convert_version_1(before);
     progress_set(WRAPPED_OF_VERSION_2, false);
-    progress.drops_in_row = progress.retries = 0;
+    progress.exceeded = progress.retries = 0;
     progress.outbox_end = storage_read_u64("/state/out");
     if (!progress_has(WRAPPED_IN_LEVEL)) return;
     progress.kind = WRAPPED_KIND_TAKEN_OVER;
@@ -182,6 +184,7 @@ static bool takes_transaction(void)
 /* A list stays in one level if it can. One of more than 256 messages may need more reboots than a level has. */
 static bool takes_rest_of_list(uint32_t messages)
 {
+    if (plan_ends_list(limits_used_steps())) return false;
     return messages < WRAPPED_LEVEL_MESSAGES_MAX || has_half_of_reboots_and_outbox() ||
            progress.levels - progress.undo.levels + 1 >= LIST_LEVELS_MAX;
 }
@@ -207,6 +210,7 @@ struct bytes level_next_message(void)
         message = is_offered ? offer_take() : (struct bytes){(const uint8_t *)"\0\2", 2};
         progress_set(is_offered ? WRAPPED_LEVEL_READ : WRAPPED_LEVEL_ENDED, true);
         progress.transactions += is_offered && !is_in_list;
+        progress.list_read += is_offered;
         if (!is_offered || !is_in_list) limits_note_read();
     }
     progress.next_id++;
@@ -292,5 +296,6 @@ void level_run(void)
         return;
     }
     progress_set(WRAPPED_IN_RUN, true);
+    plan_begin_run();
     end_run(limits_run_guest(), false);
 }

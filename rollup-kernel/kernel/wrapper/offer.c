@@ -63,6 +63,21 @@ struct bytes offer_take(void)
     return message.bytes;
 }
 
+struct digest offer_digest(void)
+{
+    struct digest digest = {0};
+
+    for (uint32_t at = progress.next_at; at < offered.bytes;) {
+        const struct queue_message message = queue_read_message(at);
+        const struct digest before = digest;
+
+        if (at > progress.next_at && !message.continues_list) break;
+        crypto_hash(&digest, (struct bytes[]){{before.bytes, sizeof before}, message.bytes}, 2);
+        at = message.next_at;
+    }
+    return digest;
+}
+
 /* ---- what the guest does not get -------------------------------------------------------------- */
 
 static void add_record(const char *path,

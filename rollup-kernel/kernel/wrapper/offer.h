@@ -28,6 +28,9 @@ bool offer_is_in_list(void);
 
 struct bytes offer_take(void);
 
+/* Of the messages of the next transaction. */
+struct digest offer_digest(void);
+
 /* Passes over the next transaction, and records that it had no effect. */
 void offer_drop(void);
 

@@ -1,5 +1,6 @@
 #include "rollup-kernel/kernel/wrapper/plan.h"
 
+#include "rollup-kernel/kernel/wrapper/factor.h"
 #include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/run_limits.h"
@@ -57,6 +58,25 @@ void plan_begin_level(void)
     progress.transactions = 0;
     progress.used = (struct wrapped_use){0};
     progress.next_kind = 0;
+    progress.list_read = 0;
+    factor_begin_level();
+}
+
+/* The message that the guest has read last may be the one that this run executes. */
+void plan_begin_run(void)
+{
+    const bool is_worth_it = progress.kind == WRAPPED_KIND_SINGLE &&
+                             !progress_has(WRAPPED_LEVEL_ENDED) &&
+                             progress.used.steps > progress.options.steps;
+
+    progress.list_worth = is_worth_it ? (uint32_t)u64_minus(progress.list_read, 1) : 0;
+}
+
+/* A long list gets no further message after the steps that a guest could spend on 256, with a run for each. */
+bool plan_ends_list(uint64_t steps)
+{
+    if (progress.list_max > 0 && progress.list_read >= progress.list_max) return true;
+    return offer_is_long_list() && steps / WRAPPED_LEVEL_MESSAGES_MAX >= progress.options.steps;
 }
 
 bool plan_takes_transaction(void)
@@ -71,12 +91,15 @@ void plan_forget(void)
     memset(progress.ends, 0, sizeof progress.ends);
     progress.stored = (struct wrapped_use){0};
     progress.next_kind = 0; /* the empty level may have ended the chain */
+    progress.list_max = progress.has_exceeded = 0;
 }
 
 static void finish_transactions(uint32_t count)
 {
     pass(count);
     limits_end_transactions();
+    factor_end_transactions();
+    progress.list_max = 0;
     progress.misses = 0;
 }
 
@@ -89,12 +112,10 @@ bool plan_after_level(void)
         if (!limits_allow_for_stored_work()) progress.next_kind = WRAPPED_KIND_SHORT_PROBE;
         return false;
     }
-    if (progress.transactions > 0 || progress_has(WRAPPED_LEVEL_READ)) {
+    if (progress.transactions > 0 || progress_has(WRAPPED_LEVEL_READ))
         finish_transactions(progress.transactions);
-        progress.drops_in_row = 0;
-    } else {
+    else
         progress.misses++;
-    }
     return offer_end_level();
 }
 
@@ -123,8 +144,8 @@ static bool end_probe(bool has_failed)
     }
     if (!is_short && !has_failed && limits_allow_for_stored_work()) return false;
     if (offer_has_message()) offer_drop();
+    progress.has_exceeded = true;
     finish_transactions(1);
-    progress.drops_in_row++;
     return offer_end_level();
 }
 
@@ -135,9 +156,13 @@ bool plan_after_undo(struct plan_undone undone)
         progress.misses = OFFER_MISSES_MAX; /* another try would end the same way */
     if (progress.kind == WRAPPED_KIND_EMPTY || progress.kind == WRAPPED_KIND_TAKEN_OVER)
         return offer_end_level();
-    if (progress_is_shared() && progress.transactions > 0)
+    if (progress_is_shared() && progress.transactions > 0) {
         divide(undone);
-    else
+    } else if (progress.list_worth > 0 && progress.list_max == 0) {
+        progress.list_max = progress.list_worth; /* so that the guest keeps the fees of that part */
+        progress.has_exceeded = true;
+    } else {
         progress.next_kind = WRAPPED_KIND_EMPTY;
+    }
     return false;
 }

@@ -21,6 +21,11 @@ struct plan_undone {
 /* Sets `progress.kind`. After offer_open. */
 void plan_begin_level(void);
 
+void plan_begin_run(void);
+
+/* True if the guest gets no further message of the list on which it has spent these steps. */
+bool plan_ends_list(uint64_t steps);
+
 /* False if the level must end here, whatever the guest has used. */
 bool plan_takes_transaction(void);
 

@@ -1,8 +1,8 @@
 #include "rollup-kernel/kernel/wrapper/run_limits.h"
 
 #include "rollup-kernel/kernel/work.h"
+#include "rollup-kernel/kernel/wrapper/factor.h"
 #include "rollup-kernel/kernel/wrapper/guest.h"
-#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 
 /* A host call takes few ticks, which the limit of a run is about. The L1 level is charged a rollup node's time for it. */
@@ -37,14 +37,6 @@ static bool
     is_counting; /* the guest has come to its first transaction, or to End of level instead */
 static uint64_t counted_from;
 
-/* A guest may do its stored work only for a valid transaction, so that no probe finds it. After N drops in a row,
- * the factor is therefore the largest power of two that divides N + 1. Every limit is then reached in the end, while N transactions
- * that loop cost only about N log N limits. */
-static uint64_t find_factor(void)
-{
-    return UINT64_C(1) << __builtin_ctzll((uint64_t)progress.drops_in_row + 1);
-}
-
 static bool has_share(void)
 {
     return progress_is_shared() || progress.kind == WRAPPED_KIND_SHORT_PROBE;
@@ -56,17 +48,13 @@ static uint64_t find_share(void)
            (progress.kind == WRAPPED_KIND_SHARED ? SHARED_DIVISOR : PART_DIVISOR);
 }
 
-/* A long list gets no more steps in all than one of 256 messages, whose guest reboots for each. */
 static uint64_t find_single_limit(void)
 {
     const uint64_t steps = progress.options.steps;
-    const uint64_t limit =
-        steps > WRAPPED_RUN_STEPS_MAX / find_factor()
-            ? WRAPPED_RUN_STEPS_MAX
-            : u64_min(steps * find_factor() + progress.stored.steps, WRAPPED_RUN_STEPS_MAX);
 
-    if (!offer_is_long_list()) return limit;
-    return u64_min(limit, u64_minus(WRAPPED_LEVEL_MESSAGES_MAX * limit, progress.used.steps));
+    return steps > WRAPPED_RUN_STEPS_MAX / factor_of_level()
+               ? WRAPPED_RUN_STEPS_MAX
+               : u64_min(steps * factor_of_level() + progress.stored.steps, WRAPPED_RUN_STEPS_MAX);
 }
 
 /* From now to the end of the run. */
@@ -81,7 +69,7 @@ static uint64_t find_limit(void)
 static bool gets_extra_stack(void)
 {
     if (progress.stored.extra_stack) return true;
-    return progress.kind == WRAPPED_KIND_SINGLE ? find_factor() >= STACK_FACTOR : !has_share();
+    return progress.kind == WRAPPED_KIND_SINGLE ? factor_of_level() >= STACK_FACTOR : !has_share();
 }
 
 static uint64_t count_steps(void)
@@ -97,13 +85,13 @@ bool limits_has_used_extra_stack(void)
 }
 
 /* An undo would bring stored work that nests without end back for ever. So where stored work may be the cause, the wrapper's last
- * frame counts as a trap, after which the guest goes on. */
+ * frame counts as a trap, after which the guest goes on. That keeps half of a transaction, so the drops of others must not bring it. */
 static enum wrapped_stop refine(enum wrapped_stop stop)
 {
     const int32_t excess = guest_stack_excess();
     const bool may_be_stored = progress.kind == WRAPPED_KIND_EMPTY || progress.stored.extra_stack ||
                                progress.kind == WRAPPED_KIND_FULL_PROBE ||
-                               find_factor() >= STACK_FACTOR;
+                               factor_of_own_count() >= STACK_FACTOR;
 
     if (stop != WRAPPED_TRAPPED) return stop;
     if (is_refused) return WRAPPED_CALL_LIMIT;
@@ -118,6 +106,13 @@ static void add_use(uint64_t steps, bool has_used_extra_stack)
     progress.used.extra_stack |= has_used_extra_stack;
 }
 
+/* Otherwise one high factor would serve any number of transactions. */
+static bool has_needed_factor(uint64_t steps)
+{
+    return progress.factor_log > 0 && (steps > progress.options.steps + progress.stored.steps ||
+                                       limits_has_used_extra_stack());
+}
+
 /* A run that accesses memory out of bounds does not come back, so its price is saved first and corrected afterwards. It takes the
  * whole L1 level, because its steps are unknown. So does a run that may have overflowed the native stack, because Octez then
  * interprets the rest of the level, thousands of times more slowly. An empty level or a probe that does not come back counts as stored work, since its use is unknown. */
@@ -125,6 +120,7 @@ enum wrapped_stop limits_run_guest(void)
 {
     const uint64_t l1_work = progress.l1_work, total = progress.work;
     const struct wrapped_use used = progress.used;
+    const bool had_exceeded = progress.has_exceeded;
 
     is_counting = progress.transactions > 0 || progress_has(WRAPPED_LEVEL_ENDED);
     has_extra_stack = gets_extra_stack();
@@ -133,6 +129,7 @@ enum wrapped_stop limits_run_guest(void)
     progress.work += WORK_LEVEL_MAX;
     if (progress.kind == WRAPPED_KIND_EMPTY) add_use(progress.options.steps, true);
     if (progress.kind == WRAPPED_KIND_FULL_PROBE) add_use(0, true);
+    if (progress.factor_log > 0) progress.has_exceeded = true;
     progress_save();
     const enum wrapped_stop stop =
         (enum wrapped_stop)guest_run(granted, has_extra_stack ? EXTRA_STACK_BYTES : 0);
@@ -143,7 +140,9 @@ enum wrapped_stop limits_run_guest(void)
     progress.l1_work = l1_work + work;
     progress.work = total + work;
     progress.used = used;
-    add_use(is_counting ? count_steps() - counted_from : 0, limits_has_used_extra_stack());
+    const uint64_t counted = is_counting ? count_steps() - counted_from : 0;
+    add_use(counted, limits_has_used_extra_stack());
+    progress.has_exceeded = had_exceeded || has_needed_factor(counted);
     return refine(stop);
 }
 
@@ -221,7 +220,12 @@ void limits_note_read(void)
     granted = renewed;
 }
 
+uint64_t limits_used_steps(void)
+{
+    return progress.used.steps + count_steps() - counted_from;
+}
+
 bool limits_is_half_used(void)
 {
-    return progress.used.steps + count_steps() - counted_from > find_share() / 2;
+    return limits_used_steps() > find_share() / 2;
 }

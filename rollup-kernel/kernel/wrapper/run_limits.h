@@ -31,6 +31,9 @@ void limits_refuse_call(void);
 /* When the guest reads a transaction or End of level. */
 void limits_note_read(void);
 
+/* By the level's runs, with this one. */
+uint64_t limits_used_steps(void);
+
 /* True if a level of several transactions has used half of its steps. */
 bool limits_is_half_used(void);
 

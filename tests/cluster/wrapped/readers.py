@@ -99,7 +99,7 @@ def through_the_observer(cluster, rollup):
     until(lambda: network.find(receipt.hash, wait=30).places[0].finalized, 60, "the observer says that it is final")
     info = client.info()
     check(info.wrapped and info.bridge is None and not info.outcomes and not info.wallets, f"{info}")
-    check(info.wrapper_version == 3, f"{info}")
+    check(info.wrapper_version == 4, f"{info}")
     try:
         said = client.deposit_operation(USER, 10**6)
     except dsn.Error as error:

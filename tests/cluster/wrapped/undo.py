@@ -15,13 +15,23 @@ MALFORMED = "malformed " * 500
 LONG_NAME = "/" + "n" * 235
 BEFORE = {"/a/b": b"old", "/source": b"moved", "/dsn/own": b"old", LONG_NAME: b"old", "/fresh": None, "/target": None}
 
-# L1 runs four of the guest's `$` in a block. The recursion at the end has the whole list dropped.
+# L1 runs four of the guest's `$` in a block. The list stays within one step limit, so the recursion at its end has all
+# of it dropped.
+STEPS = 8 * 10**12
 DROPPED = listed(*(f"w{path}\0new".encode() for path in ("/a/b", "/a/c", "/fresh", "/dsn/own", LONG_NAME)),
                  b"m/source\0/target", *[b"$"] * 240, b"@")
 
 
 def stored_at(path: str) -> str:
     return "/dsn/guest" + path if path.startswith("/dsn/") else path
+
+
+def originate(rollup: WrappedRollup) -> None:
+    """With more steps than `--steps` takes."""
+    wrapped = rollup.wrap("--steps", 10**12)
+    wrapped.write_bytes(wrapped.read_bytes().replace((10**12).to_bytes(8, "little"), STEPS.to_bytes(8, "little"), 1))
+    rollup.pack(wrapped, "--installer", rollup.preimages, "--bridge-timeout", 1)
+    rollup.start_node(rollup.preimages / "installer.wasm", "--block-time", "500ms")
 
 
 def is_inside_the_level(rollup: WrappedRollup) -> bool:
@@ -84,7 +94,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
         cluster.start(n, "--init", "--rollup-node-url", rollup.url, "--backlog-levels", 0,
                       *(("--retain-for", rollup.feeder_url) if n == 1 else ()))
     cluster.wait_ready()
-    rollup.originate("--bridge-timeout", 1, flags=["--block-time", "500ms"])
+    originate(rollup)
     rollup.start_sequencer()
     rollup.wait_ready()
     observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.api)

@@ -93,20 +93,21 @@ def isolating_is_shown():
     assert "is undone" in said, said
     has(dsn("kernel", "info", "other.wasm"), "isolate: no\n")
     has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--test-isolate"), "has one transaction")
-    has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 3\n")
+    has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 4\n")
 
 
 def earlier_wrappers_are_refused():
     wrapped = (home / "wrapped.wasm").read_bytes()
-    for version in 1, 2, 3:
-        (home / "old.wasm").write_bytes(wrapped.replace(b"dsn.wrapped\3", b"dsn.wrapped%c" % version, 1))
+    for version in 1, 2, 3, 4:
+        (home / "old.wasm").write_bytes(wrapped.replace(b"dsn.wrapped\4", b"dsn.wrapped%c" % version, 1))
         pack = "kernel", "pack", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm"
-        refusal = dsn(*pack, code=2 if version < 3 else 0)
+        refusal = dsn(*pack, code=2 if version < 4 else 0)
         dsn(*pack, "--force")
         info = dsn("kernel", "info", "packed.wasm")
         assert ("can lose equal deposits" in info) == (version == 1), info
         for said in refusal, info:
             assert ("users can corrupt the guest's state" in said) == (version < 3), said
+            assert ("users can flood the guest" in said) == (version == 3), said
 
 
 def a_setup_has_pages_and_warnings():

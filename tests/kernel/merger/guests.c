@@ -169,7 +169,7 @@ struct ending rollup_run(struct rollup *rollup, size_t number)
     durable_delete(pvm_durable(rollup->pvm), durable_path("/value"));
     if (rollup->is_wrapped) /* so that each case has the same limits */
         durable_write(pvm_durable(rollup->pvm), durable_path(WRAPPED_PROGRESS_PATH),
-                      offsetof(struct wrapped_progress, drops_in_row),
+                      offsetof(struct wrapped_progress, exceeded),
                       (struct bytes){(const uint8_t[4]){0}, 4});
     rollup->debug[rollup->debug_len = 0] = '\0';
     run_level(rollup, &(struct bytes){direct + skipped, sizeof direct - skipped}, 1);

@@ -170,7 +170,7 @@ static void the_header_is_golden_and_earlier_ones_are_read(void **state)
     size_t len;
 
     (void)state;
-    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v3.bin"));
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v4.bin"));
     assert_int_equal(len, WRAPPED_HEADER_BYTES);
     assert_memory_equal(wrapped.data, golden, len);
 
@@ -181,6 +181,9 @@ static void the_header_is_golden_and_earlier_ones_are_read(void **state)
     assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v2.bin"));
     assert_true(wrapped_read_options(&options, (struct bytes){golden, len}));
     assert_true(options.version == 2 && options.steps == 5000000000);
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v3.bin"));
+    assert_true(wrapped_read_options(&options, (struct bytes){golden, len}));
+    assert_true(options.version == 3 && options.steps == 5000000000);
     release(guest);
     release(wrapped);
 }

@@ -64,6 +64,7 @@ enum command_job {
     JOB_AT_TRANSFER,
     JOB_AT_ZEROS,           /* an external message that begins with 0 */
     JOB_AT_TEXT,            /* an external message that does not begin with 0 */
+    JOB_AT_PAYMENT,         /* an external message that begins with PAYMENT_MARK */
     JOB_ONCE_AFTER_MESSAGE, /* counts the message and deletes the job, before it does the work */
     JOB_NEST_AT_TRANSFER, /* `depth` calls, and below them `rounds` that each write a new top-level name of 239 bytes */
 };
@@ -85,6 +86,7 @@ enum command_call {
 };
 
 #define COMMAND_MARK '!'
+#define PAYMENT_MARK '$'
 
 /* An external message that is exactly this. */
 struct command {

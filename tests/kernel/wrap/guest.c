@@ -351,6 +351,7 @@ void kernel_run(void)
         if (is_of_user) do_job(JOB_AT_MESSAGE);
         if (is_of_user && message[0] == 0) do_job(JOB_AT_TRANSFER);
         if (message[0] == 1 && len > 1) do_job(message[1] != 0 ? JOB_AT_TEXT : JOB_AT_ZEROS);
+        if (message[0] == 1 && len > 1 && message[1] == PAYMENT_MARK) do_job(JOB_AT_PAYMENT);
         if (is_of_user && message[0] == 0 && job.kind == JOB_NEST_AT_TRANSFER) nest(0);
         trace(place, sizeof place);
         trace_number(len + (VERSION << 16));

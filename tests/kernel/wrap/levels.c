@@ -163,14 +163,19 @@ static size_t round_up(const struct levels_entry *entry, size_t count)
     return count;
 }
 
-static size_t count_offered(struct levels *model, const struct levels_entry *entry, size_t cut)
+static size_t count_offered(struct levels *model,
+                            const struct levels_entry *entry,
+                            struct levels_ending ending)
 {
+    const size_t cut = ending.messages;
     const size_t count =
         model->kernel.isolates ? round_up(entry, 1) : entry->level.messages.count - entry->taken;
 
     if (cut == 0 || cut >= count) return count;
     model->cuts++;
-    return is_long_list(entry) && cut >= LEVELS_MESSAGES_MAX ? cut : round_up(entry, cut);
+    return ending.ends_list || (is_long_list(entry) && cut >= LEVELS_MESSAGES_MAX)
+               ? cut
+               : round_up(entry, cut);
 }
 
 /* `level` has the Info. */
@@ -181,7 +186,7 @@ static void give_level(struct levels *model, struct level level, struct levels_e
                                             : (struct levels_ending){.messages = SIZE_MAX};
 
     level.messages.items = entry->level.messages.items + entry->taken;
-    level.messages.count = ending.is_empty ? 0 : count_offered(model, entry, ending.messages);
+    level.messages.count = ending.is_empty ? 0 : count_offered(model, entry, ending);
     set_clock(model, &level);
     const size_t read = u64_min(u64_minus(model->give(&level), 2), level.messages.count);
 
@@ -192,8 +197,9 @@ static void give_level(struct levels *model, struct level level, struct levels_e
     if (ending.drops)
         entry->taken += round_up(entry, 1);
     else
-        entry->taken +=
-            read == ending.messages && read >= LEVELS_MESSAGES_MAX ? read : round_up(entry, read);
+        entry->taken += read == ending.messages && read >= LEVELS_MESSAGES_MAX && !ending.ends_list
+                            ? read
+                            : round_up(entry, read);
 }
 
 static bool is_in_list(const struct levels_entry *entry)

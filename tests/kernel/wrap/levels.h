@@ -30,8 +30,9 @@ struct levels_forcing {
 struct levels_ending {
     size_t
         messages; /* before End of level; if the guest has not read that, 1 for one transaction or SIZE_MAX */
-    bool is_empty; /* it took the place of one that was undone */
-    bool drops;    /* the next transaction, after that */
+    bool is_empty;  /* it took the place of one that was undone */
+    bool ends_list; /* the rest of the list that it is in gets no level */
+    bool drops;     /* the next transaction, after that */
 };
 
 /* Messages that can share a level. */

@@ -14,8 +14,10 @@ foreach version : ['1', '2']
 endforeach
 
 test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_governed.c', 'test_hostile.c', 'test_life.c', 'test_limits.c',
-  'test_order.c', 'test_stored.c', 'test_unread.c', c_args: wrap_args, dependencies: wrap_twin_dep)
+  'test_order.c', 'test_stored.c', 'test_strangers.c', 'test_unread.c', c_args: wrap_args, dependencies: wrap_twin_dep)
 test('kernel_wrap', test_wrap, depends: wrap_guests, suite: ['kernel', 'quick', 'sanitize'], timeout: 600)
+test('kernel_wrap_strangers', test_wrap, args: 'strangers_*', env: {'STRANGER_SEEDS': '40'}, depends: wrap_guests, suite: 'full',
+  timeout: 900)
 test('kernel_wrap_3s', test_wrap, env: short_blocks, depends: wrap_guests, suite: 'full', timeout: 600)
 
 # tests/releases/meson.build runs these.

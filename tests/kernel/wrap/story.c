@@ -221,6 +221,7 @@ int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     return run_order_tests() + run_hostile_tests() + run_delayed_tests() + run_life_tests() +
-               run_stored_tests() + run_unread_tests() + run_limits_tests() + run_governed_tests() >
+               run_stored_tests() + run_unread_tests() + run_limits_tests() + run_governed_tests() +
+               run_stranger_tests() >
            0;
 }

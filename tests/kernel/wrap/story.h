@@ -27,6 +27,7 @@ int run_life_tests(void);
 int run_limits_tests(void);
 int run_order_tests(void);
 int run_stored_tests(void);
+int run_stranger_tests(void);
 int run_unread_tests(void);
 
 /* cmocka's fixtures. The rollup is not originated yet. */

@@ -32,9 +32,11 @@ static void add_message(struct poster *poster, uint64_t *random)
     blob_free(&message);
 }
 
+/* Every 16th transaction that exceeds a limit gets the extra stack, so endless recursions need the fallback. */
 static void originate(struct bytes wasm, const struct wrap_request *request)
 {
     twin_open();
+    twin.has_fallback = request->steps == TRAFFIC_STEPS;
     poster_open(&committee, 1, twin.address, 100, PREBLOCKS);
     twin.poster = &committee;
     twin_originate(blob_view(&twin_wrap(wasm, request, &committee)->wrapped));

@@ -19,7 +19,7 @@ static void expect_dropped(uint64_t count, struct wrapped_unread last)
 
 /* ---- the cost of a transaction that does not end ---------------------------------------------- */
 
-/* Version 2 took one step limit for it, and one more level. */
+/* Version 2 took one step limit for it, and one more level. The recursion takes the factor of 2 that follows each loop. */
 static void a_loop_takes_less_than_two_limits(void **state)
 {
     const uint64_t steps = 2000 * FEW_STEPS;
@@ -35,9 +35,11 @@ static void a_loop_takes_less_than_two_limits(void **state)
         submit(loops[i]);
         submit_texts(30);
         settle_preblock();
-        expect_dropped(i + 1, (struct wrapped_unread){i + 1, 0, 30});
+        expect_dropped(2 * i + 1, (struct wrapped_unread){2 * i + 1, 0, 30});
         assert_int_equal(guest_state().externals, 60 * (i + 1));
         assert_in_range(twin_progress().work - work, steps / 10, 2 * steps / 10);
+        submit(command(COMMAND_RECURSE, 0, 0, 0));
+        settle_preblock();
     }
     expect_same();
 }
@@ -122,7 +124,9 @@ static void a_long_list_has_the_steps_of_256_messages(void **state)
     submit_commands(list, 600);
     certify();
     expect_same();
-    expect_dropped(1, (struct wrapped_unread){1, 0, 1});
+    expect_record(WRAPPED_UNREAD_PATH, 1, (struct wrapped_unread){1, 0, 1});
+    assert_int_equal(twin_progress().dropped, 0);
+    assert_in_range(guest_state().externals, 300 + 300, 300 + 512);
 }
 
 /* The first names cost what they did without an undo. Later ones pay for it, or they would multiply the time that a limit takes. */
@@ -415,7 +419,7 @@ static void work_that_waits_for_a_valid_message_ends_too(void **state)
     assert_int_equal(guest_state().externals, 2);
 
     store_job(0, 20000, JOB_AT_TEXT);
-    submit_texts(17);
+    submit_texts(9); /* the count goes on from 8 */
     settle_preblock();
     assert_int_equal(guest_state().externals, 2 + 2);
     expect_same();
@@ -463,7 +467,7 @@ static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
     (void)state;
     begin_with_few_steps(0);
     for (uint64_t used = 0; used <= 1; used++) {
-        for (uint64_t i = 0; i < 15 + used; i++)
+        for (uint64_t i = 0; i < (used ? 1 : 15); i++)
             submit(command(COMMAND_RECURSE, 0, 0, 0));
         submit(command(COMMAND_STORE_JOB, 10, 0, JOB_REBOOTS));
         settle_preblock();
@@ -475,7 +479,7 @@ static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
         submit(command(COMMAND_RECURSE, 0, 0, 0));
     submit_commands(list, 3);
     settle_preblock();
-    expect_dropped(15 + 15 + 16, (struct wrapped_unread){3, 0, 15});
+    expect_dropped(15 + 16, (struct wrapped_unread){3, 0, 15});
     expect_same();
 }
 

@@ -96,7 +96,7 @@ static void expect_nothing_lost(void)
 
 static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
 {
-    struct blob golden = read_golden(GOLDEN "/wrapper_v3.txt");
+    struct blob golden = read_golden(GOLDEN "/wrapper_v4.txt");
 
     (void)state;
     stop_inside_a_level();
@@ -104,7 +104,7 @@ static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
     blob_u8(&text, 0);
     if (!blob_equals(&golden, blob_view(&text))) {
         printf("%.*s", (int)text.len, (const char *)text.data);
-        fail_msg("the storage is not that of " GOLDEN "/wrapper_v3.txt");
+        fail_msg("the storage is not that of " GOLDEN "/wrapper_v4.txt");
     }
     load_storage((const char *)golden.data);
     expect_nothing_lost();
@@ -113,7 +113,7 @@ static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
     blob_free(&golden);
 }
 
-/* The flag is what an earlier version sets when its guest installs a kernel. Returns that version's progress. */
+/* The flags are what an earlier version sets when its guest installs a kernel. Returns that version's progress. */
 static struct wrapped_progress take_over(const char *file)
 {
     struct blob golden = read_golden(file);
@@ -122,7 +122,7 @@ static struct wrapped_progress take_over(const char *file)
     load_storage((const char *)golden.data);
     blob_free(&golden);
     struct wrapped_progress old = twin_progress();
-    old.flags |= WRAPPED_IS_NEW_KERNEL;
+    old.flags |= WRAPPED_IS_NEW_KERNEL | (old.options.version >= 3 ? WRAPPED_HAS_INSTALLED : 0);
     durable_set(pvm_durable(twin.rollup), durable_path(WRAPPED_PROGRESS_PATH),
                 (struct bytes){(const uint8_t *)&old,
                                machine_value(twin.rollup, WRAPPED_PROGRESS_PATH).len});
@@ -139,7 +139,7 @@ static void the_wrapper_continues_the_storage_of_version_1(void **state)
     assert_true(twin_progress().first_id > 2 + WRAPPED_LEVEL_MESSAGES_MAX);
     certify();
     twin_settle();
-    assert_int_equal(twin_progress().options.version, 3);
+    assert_int_equal(twin_progress().options.version, WRAPPED_VERSION);
     assert_int_equal(guest_state().externals, 8);
     assert_int_equal(guest_state().transfers, 2);
     assert_int_equal(twin.outbox.count, 3);
@@ -152,7 +152,16 @@ static void the_wrapper_continues_the_storage_of_version_2(void **state)
     (void)take_over(GOLDEN "/wrapper_v2.txt");
     expect_nothing_lost();
     assert_int_equal(twin.model.cuts, 1);
-    assert_int_equal(twin_progress().options.version, 3);
+    assert_int_equal(twin_progress().options.version, WRAPPED_VERSION);
+    assert_int_equal(twin.outbox.count, 3);
+}
+
+static void the_wrapper_continues_the_storage_of_version_3(void **state)
+{
+    (void)state;
+    assert_int_equal(take_over(GOLDEN "/wrapper_v3.txt").options.version, 3);
+    expect_nothing_lost();
+    assert_int_equal(twin_progress().options.version, WRAPPED_VERSION);
     assert_int_equal(twin.outbox.count, 3);
 }
 
@@ -163,6 +172,7 @@ int run_stored_tests(void)
         STORY(the_wrapper_writes_and_continues_the_golden_storage),
         STORY(the_wrapper_continues_the_storage_of_version_1),
         STORY(the_wrapper_continues_the_storage_of_version_2),
+        STORY(the_wrapper_continues_the_storage_of_version_3),
     };
 
     return chain_block_seconds() == 6 ? cmocka_run_group_tests_name("stored", tests, NULL, NULL)

@@ -407,6 +407,14 @@ static uint64_t measure_work(uint32_t rounds)
     return twin_progress().work - before;
 }
 
+/* A drop moves on to the next factor, and every second one is 1. */
+static void leave_no_factor(void)
+{
+    if (twin_progress().exceeded % 2 == 0) return;
+    submit(1, make_strain(HAZARD_PATH, 0), NULL);
+    settle();
+}
+
 /* As an attacker would: padding before the first action moves the limit through the payment, until all of it fits. */
 static void move_the_step_limit_through_a_payment(void)
 {
@@ -417,6 +425,7 @@ static void move_the_step_limit_through_a_payment(void)
 
     CHECK(round_steps > 0);
     for (uint32_t rounds = STEPS / round_steps;; rounds -= SWEEP_STEPS / round_steps, tries++) {
+        leave_no_factor();
         (void)measure_work(0); /* the wrapper takes a level's fixed cost from the last such one */
         const struct sent *padded = &run.sent[run.count];
 

@@ -105,7 +105,7 @@ static void a_long_list_is_read(void **state)
 }
 
 /* The level goes on in the new kernel, and the loop behind the upgrade has a level that can be undone. */
-static void version_3_takes_over_inside_a_level(void **state)
+static void todays_wrapper_takes_over_inside_a_level(void **state)
 {
     (void)state;
     durable_set(pvm_durable(twin.rollup), durable_path("/next"), blob_view(&new));
@@ -115,7 +115,7 @@ static void version_3_takes_over_inside_a_level(void **state)
     SUBMIT("l");
     SUBMIT("oafter");
     run_preblock();
-    assert_int_equal(twin_progress().options.version, 3);
+    assert_int_equal(twin_progress().options.version, WRAPPED_VERSION);
     assert_int_equal(twin_progress().dropped, 1);
     assert_int_equal(count_messages(), 4);
     assert_int_equal(twin_number("/dsn/out/sent"), 2);
@@ -130,8 +130,8 @@ static int run_stories(void)
         STORY(a_limit_keeps_no_half_of_a_transaction, new),
         STORY(a_trap_loses_no_transaction_that_the_guest_has_read, new),
         STORY(a_long_list_is_read, new),
-        STORY(version_3_takes_over_inside_a_level, new),
-        STORY(version_3_takes_over_inside_a_level, old),
+        STORY(todays_wrapper_takes_over_inside_a_level, new),
+        STORY(todays_wrapper_takes_over_inside_a_level, old),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -221,10 +221,14 @@ static void note_ending(const struct wrapped_progress *before)
     const size_t most = progress.kind == WRAPPED_KIND_SINGLE ? 1 : SIZE_MAX;
     const struct levels_ending ending = {
         .messages = has_read_end ? progress.next_id - progress.first_id - 3 : most,
-        .is_empty = progress.kind == WRAPPED_KIND_EMPTY};
+        .is_empty = progress.kind == WRAPPED_KIND_EMPTY,
+        .ends_list = has_read_end && progress.kind == WRAPPED_KIND_SINGLE &&
+                     progress.unread > before->unread};
+    const bool is_probe =
+        progress.kind == WRAPPED_KIND_SHORT_PROBE || progress.kind == WRAPPED_KIND_FULL_PROBE;
 
     if (progress.levels > before->levels) levels_set_ending(&twin.model, progress.levels, ending);
-    if (progress.drops_in_row > before->drops_in_row)
+    if (is_probe && progress.exceeded > before->exceeded)
         twin.model.endings[progress.levels - 1].drops = true;
 }
 
