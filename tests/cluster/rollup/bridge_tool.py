@@ -428,7 +428,7 @@ def follows_an_evm_exit(dsn: Callable[..., str]) -> None:
                    VALUE + "/evm/config/ticketer": "00" * 20,
                    "/global/block/head/level": lambda: next(levels), slots + "*": None,
                    slots + "0" * 64: f"{9 << 8 | 1:064x}", final + "/dsn/state/out": f"{300:016x}"})
-    for queue, sent, code, words in (("c50182012c09", 1, 3, "queue of 299 withdrawals, which moves with each new block"),
+    for queue, sent, code, words in (("c50182012c09", 1, 3, "299 withdrawals, which moves with each new block"),
                                      ("c50182012c08", 1, 0, "succeeded"),
                                      ("c782012c82012c09", 200, 3, "queue of 100 withdrawals; ask later"),
                                      ("c782012c82012c09", 300, 0, "succeeded")):
