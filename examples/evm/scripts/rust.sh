@@ -22,6 +22,11 @@ will_do() {
         fi
 }
 
+# Builds share their libraries only if they have the same compiler.
+if [ "$purpose" = host ] && will_do "$prefix/bin"; then
+    echo "$prefix/bin"
+    exit
+fi
 if cargo=$(command -v cargo) && will_do "${cargo%/*}"; then
     echo "${cargo%/*}"
     exit

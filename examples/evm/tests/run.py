@@ -143,6 +143,7 @@ def run_all(is_long):
 
 def test(args, directory, _):
     if not args.parts:
+        subprocess.run([evm.EXAMPLE / "scripts/rust.sh"], stdout=subprocess.DEVNULL, check=False)  # for both builds
         # The last steps of each build use one core. The part unit shows a failure of this one.
         with subprocess.Popen([evm.EXAMPLE / "scripts/unit.sh", "--no-run"], stderr=subprocess.DEVNULL):
             evm.build()
