@@ -104,6 +104,14 @@ pub async fn block(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     answer_about(caller, args.required(0)?, move |caller, view| caller.answer(view.block(with_bodies))).await
 }
 
+/// execution-apis asks for null as the pending header.
+pub async fn header(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    match args.required::<BlockId>(0)? {
+        BlockId::Number(Tag::Pending) => caller.answer(()),
+        id => answer_about(caller, id, |caller, view| caller.answer(view.header())).await,
+    }
+}
+
 pub async fn transaction_count(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     answer_about(caller, args.required(0)?, |caller, view| caller.answer(U64::from(view.block.transactions.len())))
         .await

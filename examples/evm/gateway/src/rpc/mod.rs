@@ -5,6 +5,7 @@ mod args;
 mod blocks;
 mod call;
 mod caller;
+mod capabilities;
 mod feeds;
 mod fees;
 mod filters;
@@ -40,6 +41,8 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "net_peerCount" => caller.answer(U64::ZERO),
         "eth_chainId" => caller.answer(U64::from(config.chain_id)),
         "eth_syncing" => caller.answer(false),
+        "eth_config" => capabilities::config(caller),
+        "eth_capabilities" => capabilities::report(caller),
         "eth_accounts" => caller.answer([Address::ZERO; 0]),
         "eth_coinbase" => caller.answer(config.fee_account),
         // There are no blobs, and `BLOBBASEFEE` gives the least fee.
@@ -54,6 +57,7 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
 
         "eth_blockNumber" => caller.answer(U64::from(caller.gateway.history.snapshot()?.newest)),
         "eth_getBlockByNumber" | "eth_getBlockByHash" => blocks::block(caller, args).await,
+        "eth_getHeaderByNumber" | "eth_getHeaderByHash" => blocks::header(caller, args).await,
         "eth_getBlockTransactionCountByNumber" | "eth_getBlockTransactionCountByHash" => {
             blocks::transaction_count(caller, args).await
         }

@@ -36,6 +36,58 @@ async fn it_answers_for_each_block_of_its_history() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn headers_and_capabilities_show_what_the_history_has() {
+    for (limit, oldest) in [(3, "0x3"), (u64::MAX, "0x0")] {
+        let world = World::new(limit);
+        for _ in 0..5 {
+            world.make_block(&[]);
+            world.follow().await;
+        }
+        let mut header = world.result("eth_getBlockByNumber", json!(["0x5", false])).await;
+        let of_body = ["size", "transactions", "uncles", "withdrawals"];
+        header.as_object_mut().unwrap().retain(|name, _| !of_body.contains(&name.as_str()));
+        assert_eq!(world.result("eth_getHeaderByNumber", json!(["latest"])).await, header);
+        assert_eq!(world.result("eth_getHeaderByHash", json!([header["hash"]])).await, header);
+        assert_eq!(world.result("eth_getHeaderByHash", json!([keccak256("")])).await, json!(null));
+        for unknown in ["0x6", "pending"] {
+            assert_eq!(world.result("eth_getHeaderByNumber", json!([unknown])).await, json!(null));
+        }
+
+        let mut kept = json!({"disabled": false, "oldestBlock": oldest});
+        if limit == 3 {
+            kept["deleteStrategy"] = json!({"type": "window", "retentionBlocks": "0x3"});
+            assert_eq!(world.error("eth_getHeaderByNumber", json!(["0x2"])).await["code"], 4444);
+        }
+        let (head, disabled) = (json!({"number": "0x5", "hash": header["hash"]}), json!({"disabled": true}));
+        let expected = json!({"head": head, "state": kept, "tx": kept, "logs": kept, "receipts": kept, "blocks": kept,
+                              "stateproofs": disabled});
+        assert_eq!(world.result("eth_capabilities", json!([])).await, expected);
+        assert_eq!(world.result("eth_getHeaderByNumber", json!([oldest])).await["number"], oldest);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_configuration_has_the_names_of_eip_7910() {
+    let world = World::new(100);
+    let config = world.result("eth_config", json!([])).await;
+    let current = &config["current"];
+    let names: Vec<_> = current["precompiles"].as_object().unwrap().keys().map(String::as_str).collect();
+    let expected = "BLAKE2F BLS12_G1ADD BLS12_G1MSM BLS12_G2ADD BLS12_G2MSM BLS12_MAP_FP2_TO_G2 BLS12_MAP_FP_TO_G1 \
+                    BLS12_PAIRING_CHECK BN254_ADD BN254_MUL BN254_PAIRING ECREC ID KZG_POINT_EVALUATION MODEXP \
+                    P256VERIFY RIPEMD160 SHA256 TEZOS_WITHDRAWAL";
+    assert_eq!(names.join(" "), expected);
+    assert_eq!(current["precompiles"]["P256VERIFY"], format!("0x{:040x}", 0x100));
+    assert_eq!((&current["chainId"], &current["activationTime"]), (&json!("0x2a"), &json!(0)));
+    assert_eq!((config.get("next"), config.get("last")), (Some(&json!(null)), Some(&json!(null))));
+
+    // EIP-2124: the CRC-32 of the first block's hash.
+    let hash = Block::genesis(&world.gateway.config).header.hash_slow();
+    let shift = |crc: u32, _| (crc >> 1) ^ ((crc & 1) * 0xedb8_8320);
+    let crc = hash.iter().fold(u32::MAX, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), shift));
+    assert_eq!(current["forkId"], format!("0x{:08x}", !crc));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn large_blocks_take_more_of_the_history_and_of_the_events() {
     let world = World::new(100);
     let filter = world.result("eth_newBlockFilter", json!([])).await;
