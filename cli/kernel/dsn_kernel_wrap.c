@@ -103,11 +103,11 @@ static enum status run(const struct settings *settings, const char *path, struct
     if (settings->leave) report.request.flags |= WRAPPED_LEAVE;
     if (settings->test_isolate) report.request.flags |= WRAPPED_ISOLATE;
     if (settings->new_committee) report.request.flags |= WRAPPED_NEW_COMMITTEE;
-    if (status == OK && settings->setup[0] != '\0')
-        status = wrap_read_setup(&setup, settings->setup, settings->preimages, error);
     if (status == OK) status = kernel_file_read(&guest, &report.guest.len, path, error);
-    report.request.setup = (struct bytes){setup.data, setup.len};
     report.guest.data = guest;
+    if (status == OK && settings->setup[0] != '\0')
+        status = wrap_read_setup(&setup, settings->setup, settings->preimages, report.guest, error);
+    report.request.setup = (struct bytes){setup.data, setup.len};
     status = status == OK ? wrap(&report, path, error) : ERR_CONFIG;
     (void)fflush(stdout);
     for (size_t i = 0; status == OK && i < WRAP_SETUP_WARNINGS; i++)

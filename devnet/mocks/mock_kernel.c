@@ -75,8 +75,8 @@ static enum status wrap(uint8_t **data,
     struct error_line reason;
     uint8_t *guest = *data;
 
-    if (source->setup[0] != '\0' &&
-        wrap_read_setup(&setup, source->setup, source->preimages, &reason) != OK)
+    if (source->setup[0] != '\0' && wrap_read_setup(&setup, source->setup, source->preimages,
+                                                    (struct bytes){guest, *len}, &reason) != OK)
         return error_line_set(error, ERR_CONFIG, "--setup: %s", reason.text);
     for (size_t i = 0; i < WRAP_SETUP_WARNINGS; i++)
         if (setup.warnings[i].text[0] != '\0') log_warn("--setup: %s", setup.warnings[i].text);

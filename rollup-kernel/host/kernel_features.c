@@ -39,9 +39,14 @@ static struct bytes find_section(struct bytes wasm, uint8_t kind, struct bytes s
     return text_view("");
 }
 
+struct bytes kernel_custom_section(struct bytes wasm, const char *name)
+{
+    return find_section(wasm, SECTION_CUSTOM, text_view(name));
+}
+
 struct bytes kernel_features_section(struct bytes wasm)
 {
-    return find_section(wasm, SECTION_CUSTOM, text_view(DECLARATION));
+    return kernel_custom_section(wasm, DECLARATION);
 }
 
 static bool declares(struct bytes section, const char *word)

@@ -32,4 +32,7 @@ bool kernel_has(struct bytes wasm, enum kernel_feature feature);
 /* That section's content, beginning with its name. Empty if there is none. */
 struct bytes kernel_features_section(struct bytes wasm);
 
+/* The same for any custom section. `name` begins with its length. */
+struct bytes kernel_custom_section(struct bytes wasm, const char *name);
+
 #endif

@@ -33,6 +33,7 @@ rollup_host_sources = files(
   'wrap/sections.c',
   'wrap/setup.c',
   'wrap/setup_reveal.c',
+  'wrap/setup_rules.c',
   'wrap/setup_yaml.c',
   'wrap/wrap.c',
 )

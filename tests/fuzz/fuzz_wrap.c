@@ -41,7 +41,8 @@ static void check_setup(const uint8_t *data, size_t size)
     uint8_t *wrapped;
     size_t len;
 
-    if (wrap_read_setup(&setup, memory_file(0, data, size), "", &error) != OK) {
+    if (wrap_read_setup(&setup, memory_file(0, data, size), "", (struct bytes){data, 0}, &error) !=
+        OK) {
         check_refusal(&error);
         return;
     }

@@ -108,6 +108,23 @@ enum status setup_check(struct bytes setup, struct error_line *error)
     return status;
 }
 
+bool wrap_setup_stays_below(struct bytes wrapped, const char *top)
+{
+    struct wrapped_options options;
+
+    if (!wrapped_read_options(&options, wrapped) ||
+        (uint64_t)options.setup_at + options.setup_len > wrapped.len)
+        return false;
+    struct reader reader = reader_make(wrapped.data + options.setup_at, options.setup_len);
+
+    while (reader.left > 0) {
+        const struct instruction next = decode(&reader);
+
+        if (reader.failed || next.is_move || !is_below(next.to, top)) return false;
+    }
+    return true;
+}
+
 /* Tries the setup on an empty storage, as far as its last move. */
 static void warn_of_move(struct error_line *warning, struct bytes setup, const char *file)
 {
@@ -169,6 +186,7 @@ static void warn_of_empty_list(const struct setup_reader *reader)
 enum status wrap_read_setup(struct wrap_setup *ret_setup,
                             const char *file,
                             const char *preimages,
+                            struct bytes guest,
                             struct error_line *error)
 {
     struct text_file text;
@@ -180,10 +198,15 @@ enum status wrap_read_setup(struct wrap_setup *ret_setup,
     struct setup_reader reader = {.file = file,
                                   .preimages = preimages,
                                   .encoded = writer_make(setup.data, WRAP_BYTES_MAX),
+                                  .rules = {.seen = json_object()},
                                   .warning = &setup.warnings[0],
                                   .error = error};
 
-    status = setup_read_yaml(&reader, (struct bytes){(const uint8_t *)text.text, text.len});
+    status = setup_rules_read(&reader, guest);
+    if (status == OK)
+        status = setup_read_yaml(&reader, (struct bytes){(const uint8_t *)text.text, text.len});
+    if (status == OK) status = setup_rules_finish(&reader);
+    json_decref(reader.rules.seen);
     text_file_free(&text);
     if (status != OK) {
         free(setup.data);

@@ -2,6 +2,8 @@
 #ifndef HOST_WRAP_SETUP_H
 #define HOST_WRAP_SETUP_H
 
+#include <jansson.h>
+
 #include "rollup-kernel/host/wrap/wrap.h"
 
 /* Pages that all reveals of a file may read. A small tree can name one page millions of times. */
@@ -9,10 +11,29 @@
 
 #define SETUP_EMPTY     ((struct bytes){(const uint8_t *)"", 0})
 
+#define SETUP_RULES_MAX 64u
+
+/* A line of the guest's section dsn.setup. */
+struct setup_rule {
+    char path[241]; /* # stands for a lowercase hex digit */
+    char need[241]; /* required, optional, or a path that must be set before */
+    bool is_number;
+    bool is_set;
+    uint64_t least, most; /* of the number, or else of the length */
+};
+
+/* Without any, a setup may write whatever it likes. */
+struct setup_rules {
+    struct setup_rule items[SETUP_RULES_MAX];
+    size_t count;
+    json_t *seen; /* its keys are the paths that were set */
+};
+
 struct setup_reader {
     const char *file;
     const char *preimages;
     struct writer encoded;
+    struct setup_rules rules;
     uint32_t pages;
     uint32_t outside_line; /* of the first key that the installer ignores, or 0 */
     struct error_line *warning;
@@ -34,6 +55,14 @@ enum status setup_add_reveal(struct setup_reader *reader,
                              struct bytes path,
                              const uint8_t root[PAGE_HASH_BYTES],
                              struct error_line *error);
+
+/* Before the file, for each of its sets, and after it. Each failure comes with a line. */
+enum status setup_rules_read(struct setup_reader *reader, struct bytes guest);
+enum status setup_rules_check(struct setup_reader *reader,
+                              uint32_t line,
+                              struct bytes path,
+                              struct bytes value);
+enum status setup_rules_finish(const struct setup_reader *reader);
 
 /* As the installer reads it, with the differences that the manual lists. */
 enum status setup_read_yaml(struct setup_reader *reader, struct bytes text);

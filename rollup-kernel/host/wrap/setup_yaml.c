@@ -211,9 +211,15 @@ static enum status read_set(struct walk *walk, const struct document_node *map)
     struct bytes digits = document_text(&walk->document, value);
 
     if (skip_prefix(&digits, "0x")) warn_of_habit(walk->reader, value->line, "value: the 0x");
-    if (setup_add_set(&walk->reader->encoded, to, digits)) return OK;
-    return refuse(walk, value,
-                  "value: expected pairs of hex digits, without spaces or line breaks");
+    struct writer *encoded = &walk->reader->encoded;
+
+    if (!setup_add_set(encoded, to, digits))
+        return refuse(walk, value,
+                      "value: expected pairs of hex digits, without spaces or line breaks");
+    if (encoded->failed) return OK; /* the caller reports that */
+    const struct bytes added = {encoded->data + encoded->len - digits.len / 2, digits.len / 2};
+
+    return setup_rules_check(walk->reader, fields.value[TO]->line, to, added);
 }
 
 static enum status read_move(struct walk *walk, const struct document_node *map)
@@ -268,6 +274,8 @@ static enum status read_instruction(struct walk *walk, const struct document_nod
     for (enum key key = 0; key < KEYS; key++)
         if (key != SET && key != MOVE && !(is_reveal && (key == REVEAL || key == TO)))
             warn_of_key(walk, entries.key[key]);
+    if (!is_set && walk->reader->rules.count > 0)
+        return refuse(walk, map, "expected set:, because the kernel has rules for each value");
     if (is_reveal) return read_reveal(walk, &entries);
     return is_set ? read_set(walk, entries.value[SET]) : read_move(walk, entries.value[MOVE]);
 }

@@ -39,11 +39,15 @@ struct wrap_setup {
 };
 
 /* Reads a setup file of Tezos' smart-rollup-installer. `preimages` is the directory with the pages that it reveals, or "". The
- * line of a failure starts with `file`. */
+ * file must follow the rules that `guest` declares, if any. The line of a failure starts with `file`. */
 enum status wrap_read_setup(struct wrap_setup *ret_setup,
                             const char *file,
                             const char *preimages,
+                            struct bytes guest,
                             struct error_line *error);
+
+/* Whether that is a wrapped kernel whose setup only sets values below `top`. Takes any bytes. */
+bool wrap_setup_stays_below(struct bytes wrapped, const char *top);
 
 #define WRAP_IMPORTS_MAX 32u
 

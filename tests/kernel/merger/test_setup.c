@@ -25,12 +25,15 @@ static char *write_file(const char *name, struct bytes content)
     return path;
 }
 
+/* Only its section with rules counts. */
+static struct bytes ruling_guest = {(const uint8_t *)"", 0};
+
 static enum status read_setup(struct wrap_setup *ret_setup,
                               const char *text,
                               struct error_line *error)
 {
     char *path = write_file("setup.yaml", text_view(text));
-    const enum status status = wrap_read_setup(ret_setup, path, folder, error);
+    const enum status status = wrap_read_setup(ret_setup, path, folder, ruling_guest, error);
 
     free(path);
     return status;
@@ -315,6 +318,55 @@ static void an_adoption_changes_the_running_storage(void **state)
     free(setup.data);
 }
 
+static void declare(const char *rules)
+{
+    static uint8_t memory[128];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    writer_copy(&writer, "\0asm\1\0\0\0\0", 9);
+    writer_u8(&writer, (uint8_t)(10 + strlen(rules)));
+    writer_copy(&writer, "\011dsn.setup", 10);
+    writer_copy(&writer, rules, strlen(rules));
+    assert_false(writer.failed);
+    ruling_guest = writer_view(&writer);
+}
+
+#define LINE(value, to) "- set: {value: '" value "', to: " to "}\n"
+#define NUMBERED        LIST LINE("0100", "/id")
+
+static void a_guests_rules_refuse_a_mistake_by_its_line(void **state)
+{
+    static const char *const cases[][2] = {
+        {":2: /id: got 0, expected 1 to 256", LIST LINE("00", "/id")},
+        {":2: /id: got 257, expected 1 to 256", LIST LINE("0101", "/id")},
+        {":2: /id: got 9 bytes", LIST LINE("000000000000000001", "/id")},
+        {":2: /id: got 0 bytes", LIST LINE("", "/id")},
+        {":3: /id: it is set twice", NUMBERED LINE("01", "/id")},
+        {":3: /ids: the kernel takes no such path", NUMBERED LINE("01", "/ids")},
+        {":3: /te: the kernel takes no such path from a setup; the nearest is /test",
+         NUMBERED LINE("01", "/te")},
+        {":3: /a/0f: remove it", NUMBERED LINE("0000", "/a/0f") LINE("", "/test")},
+        {":4: /a/0F: the kernel", NUMBERED LINE("", "/test") LINE("0000", "/a/0F")},
+        {":4: /a/0f: got 1 bytes, expected 2", NUMBERED LINE("", "/test") LINE("00", "/a/0f")},
+        {":3: expected set:", NUMBERED "- move: {from: /id, to: /test}\n"},
+        {"expected a set of /id", LIST LINE("", "/test")},
+    };
+    struct error_line error;
+    struct wrap_setup setup;
+
+    (void)state;
+    declare("/id number 1 256 required\n/test bytes 0 1 optional\n/a/## bytes 2 2 /test\n");
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        expect_refusal(cases[i][0], format("%s", cases[i][1]));
+    const char *good = NUMBERED LINE("", "/test") LINE("0000", "/a/0f") LINE("0001", "/a/10");
+
+    if (read_setup(&setup, good, &error) != OK) fail_msg("%s", error.text);
+    free(setup.data);
+    declare("/id number 1 256 required\n/test text 0 1 optional");
+    expect_refusal("cannot be checked: line 2", format("%s", NUMBERED));
+    ruling_guest.len = 0;
+}
+
 static int remove_entry(const char *path, const struct stat *stat, int kind, struct FTW *walk)
 {
     (void)stat, (void)kind, (void)walk;
@@ -333,6 +385,7 @@ int main(void)
         cmocka_unit_test(a_wrong_file_gets_its_line),
         cmocka_unit_test(everything_has_a_limit),
         cmocka_unit_test(a_reveal_becomes_a_set),
+        cmocka_unit_test(a_guests_rules_refuse_a_mistake_by_its_line),
         cmocka_unit_test(an_adoption_changes_the_running_storage),
     };
 
