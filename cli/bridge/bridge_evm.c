@@ -22,8 +22,10 @@
 #define VERSION_3_PATH "/evm/version_3_from"
 #define PAUSE_US       200000u
 
-/* From a forced exit until L1 has cemented it. */
-#define EXIT_SECONDS (15u * 24 * 3600)
+/* The kernel's default notice, and how much of it a committee can keep a message from the kernel. */
+#define DAY_SECONDS       (UINT64_C(24) * 3600)
+#define NOTICE_SECONDS    (11 * DAY_SECONDS)
+#define COMMITTEE_SECONDS (4 * DAY_SECONDS)
 
 /* The local L1 charges nobody, so it needs no --source. */
 #define LOCAL_SOURCE "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"
@@ -159,10 +161,56 @@ static void check_upgrade(struct session *session)
     if (!read_guest(session, announced, sizeof announced, "head", "/evm/upgrade")) return;
     const uint64_t left = u64_minus(number_at(announced + 33), (uint64_t)time(NULL));
     (void)error_line_set(&line, OK,
-                         "the admin's new kernel controls all deposits in %" PRIu64
-                         " hours, and an exit takes about %u",
-                         left / 3600, EXIT_SECONDS / 3600);
-    bridge_refuse_pending(session, &line, left <= EXIT_SECONDS);
+                         "the admin has announced a kernel, whose notice ends in %" PRIu64
+                         " hours; a new kernel controls all deposits",
+                         left / 3600);
+    bridge_refuse_pending(session, &line, left <= COMMITTEE_SECONDS);
+}
+
+static bool sets_only_config(struct bytes wasm)
+{
+    return wrap_setup_stays_below(wasm, "/evm/config");
+}
+
+/* The kernel takes no notice of more than 8 bytes. */
+static bool has_short_notice(struct session *session)
+{
+    char path[TEZOS_PATH_BYTES];
+    json_t *hex = session_ask(
+        session, tezos_durable_path(path, TEZOS_VALUE, "head", "/evm/config/upgrade_notice"), NULL);
+    const size_t len = json_string_length(hex) / 2;
+    uint8_t seconds[sizeof(uint64_t)] = {0};
+    const bool is_short =
+        len > 0 && len <= sizeof seconds &&
+        (!hex_decode(seconds + sizeof seconds - len, len, json_string_value(hex), 2 * len) ||
+         number_at(seconds) < NOTICE_SECONDS);
+
+    json_decref(hex);
+    return is_short;
+}
+
+/* The simulated L1 has no real funds. */
+static void check_setup(struct session *session)
+{
+    const struct server node = session_node(&session->settings);
+    struct error_line line = {""};
+    bool is_plain = false;
+    uint8_t mark;
+
+    if (session->status != OK || session_is_local(session)) return;
+    session->status = ask_kernel(&is_plain, sets_only_config, &node, "head", &session->error);
+    if (!is_plain || read_guest(session, &mark, sizeof mark, "head", "/evm/config/unbacked"))
+        (void)error_line_set(&line, OK,
+                             "the rollup's setup can have made balances that no deposit backs, "
+                             "whose owners could withdraw yours");
+    else if (has_short_notice(session))
+        (void)error_line_set(&line, OK,
+                             "the rollup's setup has a notice of less than %" PRIu64
+                             " days, so the admin's next kernel may come before your exit",
+                             NOTICE_SECONDS / DAY_SECONDS);
+    if (session->status == OK && line.text[0] != '\0')
+        bridge_refuse_deposit(session, &line, session->settings.allow_foreign_setup,
+                              "--allow-foreign-setup");
 }
 
 /* The zero address, the precompiles and the withdrawal address. */
@@ -194,6 +242,8 @@ void bridge_evm_deposit(struct session *session, const char *const *arguments)
                     ERR_CONFIG,
                     "RECEIVER: nobody has the key of this address; --any-receiver deposits anyway");
     check_upgrade(session);
+    check_setup(session);
+    bridge_guard_contract(session, CONTRACT_EVM_BRIDGE);
     bridge_guard_whitelist(session);
     send_deposit(session, receiver, mutez);
     if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);

@@ -3,6 +3,7 @@
 #define CLI_BRIDGE_BRIDGE_SESSION_H
 
 #include "cli/ask.h"
+#include "cli/bridge/origination.h"
 #include "cli/call/receiver_check.h"
 #include "rollup-kernel/host/host.h"
 
@@ -19,6 +20,7 @@ struct bridge_settings {
     char *prefix;
     uint32_t outbox_levels;
     bool allow_foreign_bridge;
+    bool allow_foreign_setup;
     bool allow_whitelist;
     bool allow_halted;
     bool allow_pending_upgrade;
@@ -92,7 +94,8 @@ uint64_t session_forcing_levels(struct session *session);
 /* Before a deposit: fails for a rollup that could keep it, unless a flag allows that (deposit_guard.c). */
 void bridge_guard_deposit(struct session *session);
 
-/* The part of that for any rollup on a real L1. */
+/* The parts of that for any rollup on a real L1. */
+void bridge_guard_contract(struct session *session, enum contract_kind expected);
 void bridge_guard_whitelist(struct session *session);
 
 /* Fails with the line and the flag that allows the deposit. If that is allowed, it only warns. */

@@ -19,14 +19,17 @@ void bridge_refuse_deposit(struct session *session,
             error_line_set(&session->error, ERR_CONFIG, "%s; %s deposits anyway", line->text, flag);
 }
 
-static void check_contract(struct session *session, const struct l1_node *l1)
+void bridge_guard_contract(struct session *session, enum contract_kind expected)
 {
+    const struct l1_node l1 = {.octez_client = session->settings.octez_client};
     struct error_line line;
+
+    if (session->status != OK || session_is_local(session)) return;
     /* The override is for code that the user trusts, and not for planted storage, which a node that fails could hide. */
     const enum origination_verdict verdict =
         session->settings.allow_foreign_bridge
-            ? origination_inspect(&line, l1, session->contract, CONTRACT_BRIDGE)
-            : origination_inspect_code(&line, l1, session->contract, CONTRACT_BRIDGE);
+            ? origination_inspect(&line, &l1, session->contract, expected)
+            : origination_inspect_code(&line, &l1, session->contract, expected);
 
     session_require(session, verdict != ORIGINATION_PLANTED, ERR_CONFIG, line.text);
     session_require(session, verdict != ORIGINATION_UNKNOWN, ERR_IO, line.text);
@@ -151,14 +154,11 @@ static void check_refund(struct session *session)
 
 void bridge_guard_deposit(struct session *session)
 {
-    const struct l1_node l1 = {.octez_client = session->settings.octez_client};
-
     if (session->status == OK) check_refund(session);
     if (session->status == OK) check_halt(session);
     if (session->status == OK) check_upgrade(session);
     if (session->status == OK) check_settings(session);
-    if (session_is_local(session)) return;
-    if (session->status == OK) check_contract(session, &l1);
+    bridge_guard_contract(session, CONTRACT_BRIDGE);
     bridge_guard_whitelist(session);
 }
 

@@ -59,6 +59,8 @@ static const struct config_field fields[] = {
      0},
     {"allow_foreign_bridge", CONFIG_BOOL, FIELD(allow_foreign_bridge), "false", 0, 0, NULL,
      "deposit or force although the bridge's contract does not have DSN's code", 0},
+    {"allow_foreign_setup", CONFIG_BOOL, FIELD(allow_foreign_setup), "false", 0, 0, NULL,
+     "deposit although an EVM rollup's setup has first balances or a short notice", 0},
     {"allow_whitelist", CONFIG_BOOL, FIELD(allow_whitelist), "false", 0, 0, NULL,
      "deposit although only listed stakers can defend the rollup", 0},
     {"allow_halted", CONFIG_BOOL, FIELD(allow_halted), "false", 0, 0, NULL,

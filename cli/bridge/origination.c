@@ -36,6 +36,8 @@ static const struct {
      {.kind = CONTRACT_SEATS, .version = 1, .discards_storage = true}},
     {"e3e568bbfb7e6db163176dbde9f5b301b9577edb4ea79c8ca60545a645655749",
      {.kind = CONTRACT_SEATS, .version = 2, .discards_storage = true}},
+    {"7429a4e90d603602c74ee2103696928b6c732c48950f792e84c0af49be2d20a4",
+     {.kind = CONTRACT_EVM_BRIDGE, .version = 1, .discards_storage = true}},
 };
 
 static json_t *get(bool *ret_has_answer, const struct l1_node *l1, const char *path)

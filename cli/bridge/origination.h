@@ -26,7 +26,8 @@ enum contract_kind {
     CONTRACT_OTHER,
     CONTRACT_BRIDGE,
     CONTRACT_BONDS,
-    CONTRACT_SEATS
+    CONTRACT_SEATS,
+    CONTRACT_EVM_BRIDGE /* examples/evm/bridge.tz */
 };
 
 struct contract_code {

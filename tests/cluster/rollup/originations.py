@@ -3,15 +3,23 @@
 answered in tests/octez/planted.py. tests/clients/wallets/originations.js has the same cases for JavaScript."""
 
 import itertools
+import json
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import BRIDGE, USER
+from tests.lib.bank import BRIDGE, USER, unbase58
 from tests.lib.bonded import BondedCluster
 from tests.lib.contracts import CONTRACTS
-from tests.lib.harness import check, main
-from tests.lib.origination_tools import JsonServer, Tools, recorded, source_hash
+from tests.lib.harness import ROOT, check, main
+from tests.lib.michelson import code_of
+from tests.lib.origination_tools import ROLLUP, JsonServer, Tools, recorded, source_hash
+
+NO_ACCOUNT = '"tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"'
+PROGRESS = b"DSNW" + bytes(220)  # of a wrapper
+# It exports a memory, and a kernel_run that does nothing.
+EMPTY_KERNEL = b"\0asm\1\0\0\0\1\4\1\x60\0\0\3\2\1\0\5\3\1\0\1" \
+               b"\7\x17\2\6memory\2\0\x0akernel_run\0\0\x0a\4\1\2\0\x0b"
 
 
 class RecordedL1(JsonServer):
@@ -119,6 +127,48 @@ def failed_requests(tools, l1, cases):
     l1.script_failures = iter(())
 
 
+def evm_deposits(tools, l1, cases):
+    """A deposit to the EVM example checks the bridge's code and the setup. Octez' answer for that bridge is not
+    recorded, so it comes from the source, by a translation that gives the recorded answer for DSN's bridge."""
+    cluster, known, values = tools.cluster, cases["bridge_v4 with everything"], {}
+    translated = code_of(CONTRACTS["bridge_v4.tz"].read_text().replace(NO_ACCOUNT, "0x" + "00" * 21))
+    check(json.dumps(translated) == json.dumps(known["script"]["code"]), "the translation differs from Octez'")
+    l1.cases[BRIDGE] = known | {"script": {"code": code_of((ROOT / "examples/evm/bridge.tz").read_text())}}
+    node = JsonServer(lambda path: values.get(path.partition("key=")[2]) if "/durable/" in path else ROLLUP)
+    (guest := tools.folder / "guest.wasm").write_bytes(EMPTY_KERNEL)
+
+    def start(contract=BRIDGE, **setup):
+        paths = {"/evm/" + name.replace("__", "/"): value for name, value in setup.items()}
+        paths["/evm/config/ticketer"] = unbase58(contract).hex()
+        sets = [{"set": {"value": value, "to": path}} for path, value in paths.items()]
+        (file := tools.folder / "setup.yaml").write_text(json.dumps({"instructions": sets}))
+        wrapped = cluster.new_file("wrapped", ".wasm")
+        cluster.run(cluster.tool("dsn"), "kernel", "wrap", guest, "--setup", file, "--no-pace", "-o", wrapped)
+        values.clear()
+        values.update(paths | {"/kernel/boot.wasm": wrapped.read_bytes().hex(), "/dsn/wrapper": PROGRESS.hex()})
+
+    def deposit(*flags, code=0):
+        said = cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", node.url, "--rollup", ROLLUP,
+                           "--octez-client", tools.client, "--source", USER, "deposit", 1, "0x" + "11" * 20, *flags,
+                           code=code)
+        check(("sent" in said.stdout) == (code == 0), f"{flags}: {said}")
+        return said.stderr
+
+    start(config__upgrade_notice=f"{11 * 86400:06x}")
+    check(deposit() == "", "an honest rollup gets a warning")
+    del values["/kernel/boot.wasm"]
+    deposit("--allow-foreign-setup", code=2)
+    flags = {"--allow-foreign-bridge", "--allow-foreign-setup"}
+    for flag, why, setup in (("--allow-foreign-bridge", "foreign code", {"contract": known["address"]}),
+                             ("--allow-foreign-setup", "no deposit backs", {"head": "00"}),
+                             ("--allow-foreign-setup", "no deposit backs", {"configs__a": "00"}),
+                             ("--allow-foreign-setup", "no deposit backs", {"config__unbacked": "01"}),
+                             ("--allow-foreign-setup", "notice", {"config__upgrade_notice": f"{11 * 86400 - 1:06x}"})):
+        start(**setup)
+        check(why in deposit(*flags - {flag}, code=2) and why in deposit(flag), f"{setup} lacks the reason {why}")
+    del l1.cases[BRIDGE]
+
+
 def test(args, directory, clusters):
     cases = recorded()
     for path in CONTRACTS.values():
@@ -134,6 +184,7 @@ def test(args, directory, clusters):
     earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases)
     failed_requests(tools, l1, cases)
     refusals(tools, l1, cases)
+    evm_deposits(tools, l1, cases)
     check((tools.doctor(l1_url=""), tools.python(has_l1=False)) == ("unknown", "unknown"), "without an L1 node")
     for words in ("deposit", 1, "aa"), ("force", "78"):
         said = cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", tools.rollup.url, "--octez-client",
