@@ -6,11 +6,12 @@ set -euo pipefail
 dsn=$1 data=$2 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6 setup=${SETUP_FILE:-setup.yaml}
 [ -x "$dsn" ] || { echo "run: $dsn does not exist; run \`make programs\` in DSN's folder" >&2; exit 2; }
 
-started=()
+started=() joined=
 stop() {
     trap '' INT TERM HUP
     kill "${started[@]}" 2>/dev/null || true
     wait "${started[@]}" || true
+    rm -f "$joined"
 }
 trap stop EXIT
 trap 'exit 0' INT TERM HUP
@@ -24,10 +25,39 @@ start() {
     url=${url##* }
 }
 
+# Whether the chain has ever had that account.
+has_account() {
+    curl -sS --noproxy '*' "http://127.0.0.1:$sequencer_port/v1/state?path=/evm/accounts/${1#0x}" | grep -q '"value": *"'
+}
+
+accounts() { grep '^0x' accounts.txt; }
+
+fund() {
+    local address tez deadline=$((SECONDS + 120))
+    while read -r address tez _; do
+        has_account "$address" ||
+            "$dsn" bridge --rollup-node-url "http://127.0.0.1:$rollup_port" deposit "$tez" "$address" >/dev/null
+    done < <(accounts)
+    while read -r address _; do
+        until has_account "$address"; do
+            ((SECONDS < deadline)) || { echo "run: the deposit for $address has not arrived" >&2; exit 1; }
+            sleep 0.1
+        done
+    done < <(accounts)
+}
+
+# `dsn dev` runs all stored transactions again at each start, so a chain keeps the way in which it got its funds.
 mkdir -p "$data"
+[ -d "$data/network" ] || touch "$data/funded-by-deposits"
+if [ ! -e "$data/funded-by-deposits" ] && [ -z "${SETUP_FILE:-}" ]; then
+    joined=$(mktemp)
+    cat "$setup" scripts/unbacked.yaml >"$joined"
+    setup=$joined
+fi
 start "$dsn" dev --kernel build/kernel.wasm --setup "$setup" --data-dir "$data/network" --port-base "$port_base" \
     --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
 explorer=$url
+fund
 read -ra gateway_flags <<<"${GATEWAY_FLAGS:-}"
 # `dsn dev` begins the chain anew for a changed kernel, and its L1 costs nothing.
 start build/evm-gateway --sequencer-url "http://127.0.0.1:$sequencer_port" --http-listen "127.0.0.1:$rpc_port" \
@@ -37,7 +67,7 @@ scripts/standard-contracts.sh "$url" || true # it has said why, and the chain is
 request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
 chain_id=$(curl -sS --noproxy '*' -H 'Content-Type: application/json' -d "$request" "$url" | grep -o '0x[0-9a-f]*')
 printf '\nFunded accounts and their private keys, which everybody knows:\n\n'
-awk '$4 == "key" { key = $5 } sub(".*/evm/accounts/", "0x") && key { print "  " $1, key; key = "" }' "$setup"
+accounts | awk '$3 { print "  " $1, $3 }'
 printf '\nRPC URL   %s\nChain id  %u\nDSN       %s\n\nCtrl-C stops everything.\n' "$url" "$chain_id" "$explorer"
 
 while kill -0 "${started[0]}" 2>/dev/null && kill -0 "${started[1]}" 2>/dev/null; do

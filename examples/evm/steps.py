@@ -45,7 +45,7 @@ class Machine:
         self.module = wasmtime.Module.from_file(self.engine, path)
         self.values = {"/kernel/boot.wasm": pathlib.Path(path).read_bytes()}
         self.values |= {"/evm/config/chain_id": b"\1", "/evm/config/base_fee": b"\0"}
-        self.values[SENDER_PATH] = ONES
+        self.values |= {"/evm/config/unbacked": b"\1", SENDER_PATH: ONES}
         self.level = 1
         self.run_level([])
         self.first_values = self.values

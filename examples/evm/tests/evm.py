@@ -17,8 +17,10 @@ EXAMPLE = ROOT / "examples/evm"
 HERE = EXAMPLE / "tests"
 KERNEL, GATEWAY, SETUP = EXAMPLE / "build/kernel.wasm", EXAMPLE / "build/evm-gateway", EXAMPLE / "setup.yaml"
 TOOLS = ROOT / "build/evm-tools"
-FUNDED = re.findall(r"# key (0x\w+)\n.*\n.*/evm/accounts/(\w+)", SETUP.read_text())
-KEYS, ADDRESSES = [key for key, _ in FUNDED], ["0x" + address for _, address in FUNDED]
+FUNDED = re.findall(r"(?m)^(0x\w+) \d+ (0x\w+)$", (EXAMPLE / "accounts.txt").read_text())
+KEYS, ADDRESSES = [key for _, key in FUNDED], [address for address, _ in FUNDED]
+# For a test that needs no deposit, these accounts have their funds in block 0.
+UNBACKED_SETUP = SETUP.read_text() + (EXAMPLE / "scripts/unbacked.yaml").read_text()
 WITHDRAWALS = "0xff00000000000000000000000000000000000001"
 GWEI, MUTEZ, TEZ = 10**9, 10**12, 10**18
 ADMIN = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"
@@ -45,8 +47,11 @@ def build():
 
 
 def setup_text(text=None, **config):
-    """setup.yaml, or that text, with further numbers below /evm/config."""
-    return (text or SETUP.read_text()) + "".join(
+    """UNBACKED_SETUP, or that text, with these numbers below /evm/config."""
+    text = text or UNBACKED_SETUP
+    for name in config:
+        text = re.sub(f"  - set:\n.*\n +to: /evm/config/{name}\n", "", text)
+    return text + "".join(
         f'  - set:\n      value: "{value:016x}"\n      to: /evm/config/{name}\n' for name, value in config.items())
 
 
@@ -226,13 +231,13 @@ class Gateway(Rpc):
 
 
 class EvmRollup(WrappedRollup):
-    """`setup` is the text of a setup file, in the place of the example's."""
+    """`setup` is the text of a setup file, in the place of UNBACKED_SETUP."""
 
     example, setup = EXAMPLE, None
 
     def wrap(self, *flags, version=1):
         wrapped = self.cluster.new_file("wrapped", ".wasm")
-        (setup := wrapped.with_suffix(".yaml")).write_text(self.setup or (self.example / SETUP.name).read_text())
+        (setup := wrapped.with_suffix(".yaml")).write_text(self.setup or UNBACKED_SETUP)
         self.cluster.run(self.cluster.tool("dsn"), "kernel", "wrap", self.example / "build" / KERNEL.name, "--setup",
                          setup, "--no-pace", "-o", wrapped, *flags)
         return wrapped

@@ -21,7 +21,7 @@ class Story:
         cluster.make_committee()
         cluster.start_all("--init")
         self.rollup = evm.EvmRollup(cluster)
-        self.rollup.setup = evm.setup_text(evm.SETUP.read_text().partition("  # The senders of")[0],
+        self.rollup.setup = evm.setup_text(evm.UNBACKED_SETUP.partition("  # The senders of")[0],
                                            upgrade_notice=NOTICE_SECONDS, **config)
         self.rollup.originate("--bridge-timeout", 1)
         self.rollup.start_sequencer()

@@ -19,10 +19,11 @@ def serving(url: str, gateway: Process) -> evm.Rpc:
 def lost(world: Any) -> None:
     """All members are killed, and the admin appoints a new network. Balances and old receipts stay."""
     (folder := world.directory / "lost").mkdir()
+    (setup := folder / "setup.yaml").write_text(evm.UNBACKED_SETUP)
     with contextlib.ExitStack() as stack:
         dev = stack.enter_context(contextlib.closing(Dev(
             [world.build / "cli/dsn"], folder / "dev.log", "--data-dir", folder / "old", "--block-time",
-            "200ms", "--kernel", evm.KERNEL, "--setup", evm.SETUP, *DEV_FLAGS))).ready()
+            "200ms", "--kernel", evm.KERNEL, "--setup", setup, *DEV_FLAGS))).ready()
         listen = f"127.0.0.1:{dev.base + 4}"
         runbook = stack.enter_context(contextlib.closing(Runbook(
             world.build, folder, dev, PATH=f"{evm.GATEWAY.parent}:{os.environ['PATH']}", GATEWAY=listen,

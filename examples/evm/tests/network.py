@@ -14,7 +14,7 @@ from tests.lib.wrapped import listed
 
 class Network:
     def __init__(self, build, folder, **config):
-        """`config` has numbers for /evm/config."""
+        """`config` has numbers for /evm/config. With any, the accounts have their funds without deposits."""
         folder.mkdir(exist_ok=True)
         self.folder, self.base, self.process = folder, free_port_base(50), None
         self.rpc = evm.Rpc(f"http://127.0.0.1:{self.base + 4}")

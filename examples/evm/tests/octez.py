@@ -141,8 +141,7 @@ def start_with_bridge(world):
     said = l1.client("--wait", 1, "originate", "contract", "bridge", "transferring", 0, "from", "user", "running",
                      example.EXAMPLE / "bridge.tz", "--init", storage, "--burn-cap", 1)
     contract = re.search(r"KT1\w+", said)[0]
-    unfunded = example.SETUP.read_text().partition("  # Delete the rest")[0]
-    originate(world, unfunded.replace("a" * 40, world.dsn("bridge", "address", contract)[2:42]),
+    originate(world, example.SETUP.read_text().replace("a" * 40, world.dsn("bridge", "address", contract)[2:42]),
               "--bridge-timeout", TIMEOUT)
     bind(world, contract)
     world.start(member_flags=("--bridge-node-url", world.url))

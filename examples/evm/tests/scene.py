@@ -63,7 +63,7 @@ class Scene:
         self.random, self.folder = random.Random(seed), world.directory / f"adversary-{mutation}-{seed}"
         self.folder.mkdir()
         self.fee_account = f"0x{mutation:02x}{0xfee:038x}"
-        text = evm.SETUP.read_text().partition("  # Delete the rest")[0].replace(f"{0xfee:040x}", self.fee_account[2:])
+        text = evm.SETUP.read_text().replace(f"{0xfee:040x}", self.fee_account[2:])
         (self.folder / "setup.yaml").write_text(evm.setup_text(text, bytes_per_second=BYTES_PER_SECOND))
         self.dev = self.start_network("network", "--block-time", "200ms", *DEV_FLAGS)
         self.sequencer, self.l1 = (f"http://127.0.0.1:{self.dev.base + n}" for n in (2, 3))

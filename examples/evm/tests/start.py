@@ -23,9 +23,28 @@ def without_registry(network):
             "npm_config_offline": "true"}
 
 
+def refuses_mistakes(world, network):
+    """Each by its line, before anything runs."""
+    account, text = "/evm/accounts/9965507d1a55bcc2695c58ba16fb37d819b0a4dc", evm.SETUP.read_text()
+    for start_text, path, value, why in (
+            (text, account, evm.word(1), "remove it"), (text, "/evm/config/upgrade-notice", "01", "no such path"),
+            (evm.UNBACKED_SETUP, account.replace("d1a", "D1a"), evm.word(1), "in lowercase hex"),
+            (evm.UNBACKED_SETUP, account, "021e19e0c9bab2400000", "got 10 bytes, expected 32")):
+        (file := network.folder / "wrong.yaml").write_text(
+            f'{start_text}  - set:\n      value: "{value}"\n      to: {path}\n')
+        said = world.project.run(world.build.resolve() / "cli/dsn", "kernel", "wrap", evm.KERNEL, "--setup", file,
+                                 "--no-pace", fails=True)
+        check(f"wrong.yaml:{len(file.read_text().splitlines())}: {path}: " in said and why in said, said)
+    network.spawn(SETUP_FILE=str(file), DATA_DIR=str(network.folder / "wrong"))
+    until(lambda: not network.process.is_alive(), 120, network.process.tail)
+    check(why in network.shown(), network.shown())
+    step("a mistake in the setup file is refused by its line")
+
+
 def start(world):
     """One command prints the URL, the chain id and keys. Ctrl-C stops everything, and the next start has the chain."""
     with contextlib.closing(Network(world.build, world.directory / "start")) as network:
+        refuses_mistakes(world, network)
         rpc, shown = network.rpc, network.start(**without_registry(network))
         check(b"/registry/src/" not in evm.KERNEL.read_bytes(), "the kernel names a folder of this machine")
         problems = re.findall(r"^standard contracts: (.*)", shown, re.MULTILINE)
@@ -37,6 +56,7 @@ def start(world):
             check(key == world.project.run("cast", "wallet", "private-key", "test " * 11 + "junk", index), key)
             check(world.project.run("cast", "wallet", "address", key).lower() == address, f"{key} is not {address}'s")
             check(rpc.balance(address) == 10**22, f"{address} has {rpc.balance(address)} wei")
+            check(rpc.balance(address, "0x0") == 0, f"no deposit backs the funds of {address}")
         created = rpc.transact(world.project.sign(evm.KEYS[0], 0, data=world.project.bytecode("Token")))
         check({"dsn-node", "dsn-sequencer", "evm-gateway"} <= set(network.programs()), str(network.programs()))
         network.interrupt()

@@ -92,7 +92,7 @@ impl<'a> Builder<'a> {
 
     /// Call it before the first transaction. The time never goes back.
     pub fn advance_time(&mut self, seconds: u64) {
-        self.fees.load.drain(seconds.saturating_sub(self.header.timestamp));
+        self.fees.drain(seconds.saturating_sub(self.header.timestamp));
         self.header.timestamp = self.header.timestamp.max(seconds);
         self.header.base_fee_per_gas = Some(self.fees.base_fee());
     }
@@ -125,6 +125,14 @@ impl<'a> Builder<'a> {
             || self.header.gas_used > limits::CHARGED_GAS
             || self.execution_gas + limits::TRANSACTION_GAS > limits::BLOCK_EXECUTION_GAS
             || self.precompile_gas + limits::TRANSACTION_PRECOMPILE_GAS > limits::BLOCK_PRECOMPILE_GAS
+    }
+
+    /// In gas, all that the block has computed, whether it raises prices or not.
+    pub fn work(&self) -> u64 {
+        /// Mostly for the signature.
+        const BASE_GAS: u64 = 40_000;
+        let refused = u64::from(self.has_refused_forced) * (limits::TRANSACTION_GAS + limits::FORCED_EXTRA_GAS);
+        self.execution_gas + BASE_GAS * self.transactions.len() as u64 + refused
     }
 
     pub fn change_settings(&mut self, settings: Settings) -> Result<(), Refusal> {

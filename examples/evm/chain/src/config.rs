@@ -11,6 +11,9 @@ pub type Contract = FixedBytes<20>;
 /// the operation's fee.
 pub const WITHDRAWAL_FEE: u32 = 85_000;
 
+/// The default of `/evm/config/upgrade_notice`. A committee can hide an announcement for less than four of these days.
+pub const NOTICE_SECONDS: u64 = 11 * 24 * 3600;
+
 /// Octez' rollup node keeps up with this, whatever the gas is spent on (the scenario `evm_loads`).
 pub const GAS_PER_SECOND: u32 = 5_000_000;
 const VERSION_2_GAS_PER_SECOND: u32 = 15_000_000;

@@ -35,7 +35,7 @@ pub enum Version {
     One = 1,
     /// Precompiles cost a multiple of their gas, the gas limit pays for all withdrawals, and nothing can be forced.
     Two = 2,
-    /// A withdrawal can pay only tz1 to tz4.
+    /// A withdrawal can pay only tz1 to tz4. Time alone lowers its fee, even while the queue stands.
     Three = 3,
     Four = 4,
 }
@@ -105,9 +105,16 @@ impl Fees {
             (Some((_, backlogs)), Some(word)) => (Settings::from_word(word), backlogs),
             _ => (config.first_settings(version), &[][..]),
         };
-        let mut load = Load::new(settings.rates(), backlogs);
-        load.drain(seconds.saturating_sub(parent.timestamp));
-        Self { version, settings, load }
+        let mut fees = Self { version, settings, load: Load::new(settings.rates(), backlogs) };
+        fees.drain(seconds.saturating_sub(parent.timestamp));
+        fees
+    }
+
+    /// For the time between two blocks. The outbox takes one period's withdrawals in a level, however late that comes.
+    /// So the backlog falls by no more, and `held_withdrawals` is the real length of the kernel's queue.
+    pub fn drain(&mut self, seconds: u64) {
+        let counted = if self.version >= Version::Four { seconds.min(PERIOD_SECONDS) } else { seconds };
+        self.load.drain(seconds, counted);
     }
 
     /// For a further block with the same time and version.

@@ -69,8 +69,11 @@ impl Load {
         self.backlogs[resource as usize] = self.backlog(resource).saturating_add(amount).min(BACKLOG_MAX);
     }
 
-    pub fn drain(&mut self, seconds: u64) {
-        for (backlog, rate) in self.backlogs.iter_mut().zip(self.rates) {
+    /// The backlog of withdrawals drains for `withdrawal_seconds`, and the others for `seconds`.
+    pub fn drain(&mut self, seconds: u64, withdrawal_seconds: u64) {
+        let mut durations = [seconds; COUNT];
+        durations[Resource::Withdrawals as usize] = withdrawal_seconds;
+        for ((backlog, rate), seconds) in self.backlogs.iter_mut().zip(self.rates).zip(durations) {
             *backlog = backlog.saturating_sub(rate.saturating_mul(seconds));
         }
     }

@@ -12,7 +12,7 @@ pub const VERSION_2_PATH: &str = "/evm/version_2_from";
 pub const VERSION_3_PATH: &str = "/evm/version_3_from";
 pub const VERSION_4_PATH: &str = "/evm/version_4_from";
 
-/// The upgrade that the admin has announced: the hash of its root page, and its time in seconds as 8 bytes.
+/// The upgrade that the admin has announced: the hash of its root page, and the end of its notice in seconds as 8 bytes.
 pub const UPGRADE_PATH: &str = "/evm/upgrade";
 
 pub fn block_path(number: u64) -> String {
@@ -69,7 +69,7 @@ impl Key {
         }
     }
 
-    /// Missing bytes count as zeros, so a setup file funds an account by writing only its balance.
+    /// Missing bytes count as zeros, so a test chain's setup file funds an account by writing only its balance.
     pub fn unpack(&self, bytes: Option<Vec<u8>>) -> Stored {
         let mut bytes = bytes.unwrap_or_default();
         let Some(size) = self.value_bytes() else {

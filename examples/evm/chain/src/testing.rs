@@ -118,7 +118,7 @@ pub fn forcing(raw: &[u8]) -> Bytes {
     [&[FORCED], raw].concat().into()
 }
 
-/// The durable storage after the setup file. Withdrawals have no fee.
+/// The durable storage after the setup file. Withdrawals have no fee, and the first balances need no deposit.
 pub fn setup() -> BTreeMap<String, Vec<u8>> {
     let config = [
         vec![42],
@@ -130,7 +130,8 @@ pub fn setup() -> BTreeMap<String, Vec<u8>> {
         vec![0],
     ];
     let funds = [ALICE, BOB].map(|signer| (Key::Account(signer.address()).path(), FUNDS.to_be_bytes_vec()));
-    Config::PATHS.map(String::from).into_iter().zip(config).chain(funds).collect()
+    let unbacked = ("/evm/config/unbacked".into(), vec![1]);
+    Config::PATHS.map(String::from).into_iter().zip(config).chain(funds).chain([unbacked]).collect()
 }
 
 #[derive(Clone)]

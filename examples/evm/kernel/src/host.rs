@@ -13,6 +13,8 @@ pub trait Host {
     fn next_message(&self) -> Option<Vec<u8>>;
     fn read(&self, path: &str) -> Option<Vec<u8>>;
     fn size(&self, path: &str) -> Option<usize>;
+    /// Whether there is a value at that path or below it.
+    fn has(&self, path: &str) -> bool;
     /// Keeps any bytes of the old value that follow.
     fn write(&self, path: &str, offset: usize, bytes: &[u8]);
     fn delete(&self, path: &str);
@@ -71,6 +73,10 @@ impl Host for Tezos {
 
     fn size(&self, path: &str) -> Option<usize> {
         Runtime::store_value_size(&machine(), &checked(path)).ok()
+    }
+
+    fn has(&self, path: &str) -> bool {
+        Runtime::store_has(&machine(), &checked(path)).is_ok_and(|found| found.is_some())
     }
 
     fn write(&self, path: &str, offset: usize, bytes: &[u8]) {

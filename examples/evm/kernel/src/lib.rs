@@ -6,11 +6,13 @@
 //! has all of that block or none.
 
 mod blocks;
+mod clock;
 mod host;
 mod inbox;
 mod micheline;
 mod outbox;
 mod parts;
+mod setup;
 #[cfg(test)]
 mod tests;
 mod upgrade;
@@ -64,8 +66,7 @@ impl<H: Host> Run<'_, H> {
         match inbox::parse(self.host, self.config, message).map_err(|reason| Refusal(reason.into()))? {
             Input::Time(seconds) => {
                 self.builder.advance_time(seconds);
-                let now = self.builder.header().timestamp;
-                upgrade::install_if_due(self.host, now).map_err(|reason| Refusal(reason.into()))?;
+                upgrade::advance(self.host, self.builder.header().timestamp).map_err(Refusal)?;
             }
             Input::Deposit { receiver, mutez, signer_tag } => {
                 self.builder.deposit(self.deposit_count, receiver, mutez)?;
@@ -116,14 +117,21 @@ pub fn next_block(
     let deposit_count = head.deposit_count;
     let mut run = Run { host, config, deposit_count, builder, wants_block: false, takes_transactions: true };
     run.read_inbox();
-    Ok((run.wants_block || !run.builder.is_empty()).then(|| run.builder.finish()))
+    if !run.wants_block && run.builder.is_empty() {
+        return Ok(None);
+    }
+    clock::count_block(host, run.builder.header().timestamp, run.builder.work());
+    Ok(Some(run.builder.finish()))
 }
 
 fn run(host: &impl Host) -> Result<(), String> {
     let config = &Config::parse(Config::PATHS.map(|path| host.read(path)))?;
     let head = blocks::recover(host, config)?;
+    if head.header.number == 0 {
+        setup::check(host, config)?;
+    }
     let held = Fees::recorded(&head.header, config).held_withdrawals();
-    outbox::send(host, held);
+    clock::count_sent(host, head.header.timestamp, outbox::send(host, held));
 
     if let Some(block) = next_block(host, &HostStorage(host), config, &head, Version::NEWEST)? {
         blocks::write(host, config, head, &block);

@@ -11,7 +11,7 @@ fn message_path(number: u64) -> String {
     format!("/evm/outbox/{number}")
 }
 
-fn read_queue(host: &impl Host) -> Queue {
+pub fn read_queue(host: &impl Host) -> Queue {
     match host.read(QUEUE_PATH) {
         Some(bytes) => Queue::decode(&mut &bytes[..]).expect("the kernel wrote the queue"),
         None => Queue::default(),
@@ -35,8 +35,8 @@ pub fn add(host: &impl Host, ticketer: &Contract, block: &Block) {
 }
 
 /// Sends all but the last `held` messages, as far as the outbox takes them. Nothing can undo or safely repeat that, so
-/// call it before any transaction, while the run has steps to spare.
-pub fn send(host: &impl Host, held: u64) {
+/// call it before any transaction, while the run has steps to spare. Returns how many have left.
+pub fn send(host: &impl Host, held: u64) -> u64 {
     let mut queue = read_queue(host);
     let first = queue.first;
     while queue.first + held < queue.end {
@@ -48,6 +48,7 @@ pub fn send(host: &impl Host, held: u64) {
         queue.first += 1;
     }
     if queue.first != first {
-        host.write(QUEUE_PATH, 0, &alloy_rlp::encode(queue));
+        host.write(QUEUE_PATH, 0, &alloy_rlp::encode(&queue));
     }
+    queue.first - first
 }

@@ -1,11 +1,13 @@
+mod exits;
 mod funds;
 
 use crate::host::{Host, HostStorage};
-use crate::{MESSAGES_PER_RUN, micheline, run};
+use crate::setup::UNBACKED_PATH;
+use crate::{MESSAGES_PER_RUN, clock, micheline, run};
 use alloy_primitives::{Address, U256, hex, keccak256};
 use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
-use evm_chain::config::GAS_PER_SECOND;
+use evm_chain::config::{Config, GAS_PER_SECOND, NOTICE_SECONDS};
 use evm_chain::fees::{Fees, Version};
 use evm_chain::forced;
 use evm_chain::message::{self, TICK};
@@ -45,6 +47,10 @@ impl Host for Machine {
 
     fn size(&self, path: &str) -> Option<usize> {
         self.values.borrow().get(path).map(Vec::len)
+    }
+
+    fn has(&self, path: &str) -> bool {
+        self.values.borrow().keys().any(|key| key == path || key.starts_with(&format!("{path}/")))
     }
 
     fn write(&self, path: &str, offset: usize, bytes: &[u8]) {
@@ -88,6 +94,11 @@ impl Host for Machine {
 impl Machine {
     fn new() -> Self {
         Self { values: setup().into(), reboots_left: 1000.into(), ..Self::default() }
+    }
+
+    /// A run that is stopped can have counted its work.
+    fn values_but_clock(&self) -> BTreeMap<String, Vec<u8>> {
+        self.values.borrow().clone().into_iter().filter(|(path, _)| path != clock::PATH).collect()
     }
 
     fn count_change(&self) {
@@ -176,43 +187,76 @@ fn order(sender: u8, bytes: &[u8]) -> Vec<u8> {
 
 #[test]
 fn only_the_admin_upgrades_and_only_after_the_notice() {
-    const NOTICE: i64 = 23 * 24 * 3600;
-    let installed_after = |levels: &[(i64, Vec<u8>)]| {
+    const DAY: i64 = 24 * 3600;
+    // After an announcement at the time 0, the kernel notes its queue, installs, or else lets it lapse.
+    const READ: i64 = NOTICE_SECONDS as i64 + 4 * DAY;
+    const DUE: i64 = READ + 29 * DAY;
+    const LAPSED: i64 = NOTICE_SECONDS as i64 + 42 * DAY;
+    let installed_after = |orders: &[(i64, &Vec<u8>)], levels: &[i64]| {
         let machine = Machine::new();
-        for (seconds, message) in levels {
-            machine.level(*seconds, [message.clone()]);
+        for (seconds, message) in orders {
+            machine.level(*seconds, [message.to_vec()]);
+        }
+        for seconds in levels {
+            machine.level(*seconds, []);
         }
         machine.installed.get().map(|root| root[0])
     };
-    let (tick, first, second) = (|seconds| (seconds, external([TICK])), order(ADMIN, &[7; 33]), order(ADMIN, &[8; 33]));
+    let (first, second, tick) = (&order(ADMIN, &[7; 33]), &order(ADMIN, &[8; 33]), &external([TICK]));
 
-    assert_eq!(installed_after(&[(5, first.clone()), tick(5 + NOTICE)]), Some(7));
-    assert_eq!(installed_after(&[(5, first.clone()), tick(4 + NOTICE)]), None);
-    assert_eq!(installed_after(&[(5, order(0xaa, &[7; 33])), tick(5 + NOTICE)]), None);
-    assert_eq!(installed_after(&[(5, first.clone()), (6, order(ADMIN, b"")), tick(9 + NOTICE)]), None);
-    assert_eq!(installed_after(&[(5, first.clone()), (6, order(0xaa, b"")), tick(9 + NOTICE)]), Some(7));
-    assert_eq!(installed_after(&[(5, first.clone()), (6, second.clone()), tick(5 + NOTICE)]), None);
-    assert_eq!(installed_after(&[(5, first.clone()), (6, second), tick(6 + NOTICE)]), Some(8));
+    assert_eq!(installed_after(&[(0, first)], &[READ, DUE]), Some(7));
+    assert_eq!(installed_after(&[(0, first)], &[READ, DUE - 1]), None);
+    assert_eq!(installed_after(&[(0, first)], &[READ - 1, DUE]), None);
+    assert_eq!(installed_after(&[(0, first)], &[READ, LAPSED - 1]), Some(7));
+    assert_eq!(installed_after(&[(0, first)], &[READ, LAPSED, LAPSED + DUE]), None);
+    assert_eq!(installed_after(&[(0, &order(0xaa, &[7; 33]))], &[READ, DUE]), None);
+    assert_eq!(installed_after(&[(0, first), (1, &order(ADMIN, b""))], &[READ, DUE]), None);
+    assert_eq!(installed_after(&[(0, first), (1, &order(0xaa, b""))], &[READ, DUE]), Some(7));
+    assert_eq!(installed_after(&[(0, first), (1, second)], &[READ, DUE]), None);
+    assert_eq!(installed_after(&[(0, first), (READ, second)], &[2 * READ, READ + DUE - 1]), None);
+    assert_eq!(installed_after(&[(0, first), (READ, second)], &[2 * READ, READ + DUE]), Some(8));
     // A message that has waited on L1 has an old time.
-    assert_eq!(installed_after(&[tick(100), (5, first), tick(99 + NOTICE)]), None);
+    assert_eq!(installed_after(&[(100, tick), (5, first)], &[99 + READ, 99 + DUE]), None);
 }
 
-/// A notice of 0 is the rule of release 0.3.0.
 #[test]
-fn without_a_notice_the_admins_kernel_comes_before_any_exit() {
-    for has_notice in [false, true] {
+fn a_chain_starts_with_nothing_that_deposits_do_not_back() {
+    let start = |planted: Option<&str>, ticketer: u8, is_unbacked: bool| {
         let machine = Machine::new();
-        if !has_notice {
-            machine.write("/evm/config/upgrade_notice", 0, &[0]);
-        }
-        machine.level(5, [order(ADMIN, &[7; 33])]);
-        machine.level(6, []);
-        assert_eq!(machine.installed.get().is_none(), has_notice);
-        if has_notice {
-            let outbox = machine.level(5 * 24 * 3600, [external(ALICE.sign(withdraw(0, 7, RECEIVER)))]);
-            machine.level(20 * 24 * 3600, []); // L1 has cemented it
-            assert_eq!((outbox.len(), machine.installed.get()), (1, None));
-        }
+        let is_kept = |path: &str| path.starts_with("/evm/config/") && (is_unbacked || path != UNBACKED_PATH);
+        machine.values.borrow_mut().retain(|path, _| is_kept(path));
+        machine.write("/evm/config/ticketer", 0, &[ticketer; 20]);
+        planted.inspect(|path| machine.write(path, 0, &[1; 32]));
+        machine.inbox.borrow_mut().push_back(deposit(&hex::encode([ticketer]), ROLLUP));
+        let started = run(&machine).and_then(|()| run(&machine));
+        assert_eq!(machine.has(HEAD_PATH), started.is_ok());
+        started
+    };
+    let (account, slot) = (Key::Account(CAROL).path(), Key::Slot(CAROL, Default::default()).path());
+    assert_eq!(start(None, 0xcc, false), Ok(()));
+    for path in [&account[..], &slot[..], "/evm/code/00", "/evm/hashes/1", "/evm/outbox/queue"] {
+        assert!(start(Some(path), 0xaa, false).unwrap_err().ends_with("no deposit backs that"), "{path}");
+    }
+    assert_eq!(start(Some(&account), 0xaa, true), Ok(()));
+    assert!(start(Some(&account), 0xcc, true).unwrap_err().ends_with("not with a real bridge"));
+}
+
+#[test]
+fn the_rules_of_a_setup_file_allow_what_the_kernel_takes() {
+    let rules: Vec<Vec<_>> = include_str!("setup.rules").lines().map(|line| line.split(' ').collect()).collect();
+    for path in Config::PATHS {
+        let rule = rules.iter().find(|rule| rule[0] == path).unwrap();
+        let takes = |value: Option<Vec<u8>>| {
+            Config::parse(Config::PATHS.map(|each| if each == path { value.clone() } else { setup().remove(each) }))
+                .is_ok()
+        };
+        let takes_bound = |bound: i128| match rule[1] {
+            "bytes" => takes(Some(vec![1; bound as usize])),
+            _ => u64::try_from(bound).is_ok_and(|number| takes(Some(number.to_be_bytes().to_vec()))),
+        };
+        let [least, most] = [rule[2], rule[3]].map(|bound| bound.parse::<i128>().unwrap());
+        assert!(takes_bound(least) && takes_bound(most) && !takes_bound(most + 1), "{path}");
+        assert_eq!(takes(None), rule[4] == "optional", "{path}");
     }
 }
 
@@ -256,6 +300,31 @@ fn it_continues_a_chain_of_each_version() {
         let firsts = Version::PATHS.map(|(_, path)| machine.read(path).unwrap());
         assert_eq!(firsts, expected.map(u64::to_be_bytes));
     }
+}
+
+/// Version 3 let the time drain the backlog, and left the queue.
+#[test]
+fn the_waiting_withdrawals_of_version_3_leave_before_another_kernel() {
+    let mut old = Chain { version: Version::Three, ..Chain::default() };
+    old.values.insert(Key::Account(ALICE.address()).path(), vec![1]);
+    let requests = (0..250).map(|nonce| {
+        let mut transaction = withdraw(nonce, 1, RECEIVER);
+        transaction.gas_limit = 1 << 49;
+        ALICE.sign(transaction)
+    });
+    let block = old.make_block(&requests.collect::<Vec<_>>()).block;
+    old.seconds = 1000;
+    old.make_block(&[]);
+    let machine = Machine { values: old.values.into(), ..Machine::new() };
+    crate::outbox::add(&machine, &[0xaa; 20].into(), &block);
+    machine.write("/evm/config/upgrade_notice", 0, &[0]);
+
+    let mut sent = machine.level(1000, [order(ADMIN, &[7; 33])]);
+    sent.extend(machine.level(2000, []));
+    assert_eq!((sent.len(), machine.installed.get()), (200, None));
+    sent.extend(machine.level(3000, []));
+    let expected: Vec<_> = (1..=250).map(|n| micheline::withdrawal(&[0xaa; 20].into(), n, RECEIVER, 1)).collect();
+    assert_eq!((sent, machine.installed.get()), (expected, Some([7; 33])));
 }
 
 #[test]
@@ -319,12 +388,12 @@ fn withdrawals_leave_in_order_and_no_faster_than_l1_takes_them() {
         machine.level(1, [external([TICK])]),
         machine.level(3, [request(230)]),
         machine.level(99, [external([TICK])]),
-        machine.level(99, []),
+        machine.level(101, [external([TICK])]),
     ];
     assert_eq!(outboxes.each_ref().map(Vec::len), [100, 0, 20, 100, 11]);
     let expected: Vec<_> = (1..=231).map(|n| micheline::withdrawal(&[0xaa; 20].into(), n, RECEIVER, n)).collect();
     assert_eq!(outboxes.concat(), expected);
-    assert!(machine.level(100, []).is_empty());
+    assert!(machine.level(200, [external([TICK])]).is_empty());
 }
 
 #[test]
@@ -353,10 +422,11 @@ fn a_stopped_run_leaves_its_whole_block_or_nothing() {
         }
         let outbox = machine.level(2, []);
         if machine.values.borrow().contains_key(&block_path(1)) {
-            assert_eq!((&machine.values, &outbox), (&whole.values, &paid), "after {changes} changes");
+            let (values, expected) = (machine.values_but_clock(), whole.values_but_clock());
+            assert_eq!((values, &outbox), (expected, &paid), "after {changes} changes");
             completed += 1;
         } else {
-            assert_eq!((machine.values.take(), outbox), (setup(), vec![]), "after {changes} changes");
+            assert_eq!((machine.values_but_clock(), outbox), (setup(), vec![]), "after {changes} changes");
         }
     }
     assert!(completed > 0);

@@ -75,6 +75,10 @@ impl Host for Machine {
         self.values.borrow().get(path).map(Vec::len)
     }
 
+    fn has(&self, path: &str) -> bool {
+        self.values.borrow().keys().any(|key| key == path || key.starts_with(&format!("{path}/")))
+    }
+
     fn write(&self, path: &str, offset: usize, bytes: &[u8]) {
         let mut values = self.values.borrow_mut();
         let (value, end) = (values.entry(path.into()).or_default(), offset + bytes.len());

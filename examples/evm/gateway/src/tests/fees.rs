@@ -257,7 +257,10 @@ async fn a_transaction_that_meets_a_higher_fee_waits_until_that_falls() {
         let other = world.following(world.result("eth_sendRawTransactionSync", json!([bob_pays(), 60_000]))).await;
         assert_eq!((&other["status"], world.gateway.pool().nonces(ALICE.address())), (&json!("0x1"), vec![0]));
 
-        world.pass(30);
+        // A block takes no more than 100 withdrawals from their queue.
+        for _ in 0..3 {
+            world.pass(10);
+        }
         world.until(|world| world.gateway.pool().size().0 == 0).await;
         assert_eq!(world.result("eth_getTransactionReceipt", json!([keccak256(raw)])).await["status"], "0x1");
         assert_eq!(world.fake().submissions, [1, 1, 1]);

@@ -137,7 +137,7 @@ fn nothing_that_l1_adds_loses_funds() {
     let mut tried = BTreeSet::new();
     for seed in 0..SEEDS {
         let mut it = Adversary::new(seed);
-        let announced_in = 1 + it.below((LEVELS - NOTICE_LEVELS) as usize) as i64;
+        let announced_in = 1 + it.below((LEVELS - 2 * NOTICE_LEVELS - 2) as usize) as i64;
         for level in 1..=LEVELS {
             let mut messages: Vec<_> = (0..it.below(8)).map(|_| it.message()).collect();
             if level == announced_in {
@@ -147,7 +147,9 @@ fn nothing_that_l1_adds_loses_funds() {
             assert_eq!(it.machine.account(CAROL).balance, U256::from(it.deposited) * WEI_PER_MUTEZ, "{place}");
             assert_eq!(outbox, std::mem::take(&mut it.outbox), "{place}");
             assert_eq!(it.machine.account(ALICE.address()).nonce, it.nonce, "{place}");
-            assert_eq!(it.machine.installed.get().is_some(), level >= announced_in + NOTICE_LEVELS, "{place}");
+            // The notice, and the same time for the exits. Each of the two can begin a level late.
+            let (is_installed, due) = (it.machine.installed.get().is_some(), announced_in + 2 * NOTICE_LEVELS);
+            assert!(if is_installed { level >= due } else { level < due + 2 }, "{place}");
         }
         tried.append(&mut it.tried);
     }

@@ -1,0 +1,30 @@
+  # An end for setup.yaml, with which a test chain has the balances of accounts.txt in block 0, as 32 bytes of wei.
+  # The kernel refuses it on a chain with a real bridge.
+  - set:
+      value: "01"
+      to: /evm/config/unbacked
+  - set:
+      value: "00000000000000000000000000000000000000000000021e19e0c9bab2400000"
+      to: /evm/accounts/f39fd6e51aad88f6f4ce6ab8827279cfffb92266
+  - set:
+      value: "00000000000000000000000000000000000000000000021e19e0c9bab2400000"
+      to: /evm/accounts/70997970c51812dc3a010c7d01b50e0d17dc79c8
+  - set:
+      value: "00000000000000000000000000000000000000000000021e19e0c9bab2400000"
+      to: /evm/accounts/3c44cdddb6a900fa2b585dd299e03d12fa4293bc
+  - set:
+      value: "00000000000000000000000000000000000000000000021e19e0c9bab2400000"
+      to: /evm/accounts/90f79bf6eb2c4f870365e785982e1f101e93b906
+  - set:
+      value: "00000000000000000000000000000000000000000000021e19e0c9bab2400000"
+      to: /evm/accounts/15d34aaf54267db7d7c367839aaf71a00a2c6a65
+  # The senders of the standard contracts.
+  - set:
+      value: "000000000000000000000000000000000000000000000000002386f26fc10000"
+      to: /evm/accounts/3fab184622dc19b6109349b94811493bf2a45362
+  - set:
+      value: "000000000000000000000000000000000000000000000000016345785d8a0000"
+      to: /evm/accounts/05f32b3cc3888453ff71b01135b34ff8e41263f2
+  - set:
+      value: "000000000000000000000000000000000000000000000000002386f26fc10000"
+      to: /evm/accounts/e1cb04a0fa36ddd16a06ea828007e35e1a3cbc37
