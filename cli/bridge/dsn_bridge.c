@@ -101,10 +101,8 @@ static const struct config_program program = {
         "waits for its outcome. Exit code 1 then means that it did not succeed.\n\n"
         "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
         "print an id for dsn outcome. A forced withdrawal then waits until it is in the outbox, "
-        "and "
-        "exits with 1 if it has failed. Exit code 3 means that the operation was sent, and no id "
-        "or "
-        "outcome was found in time.",
+        "and exits with 1 if it has failed. Exit code 3 means that the operation was sent, and no "
+        "id or outcome was found in time.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
