@@ -67,6 +67,8 @@ struct http_server_options {
     bool (*has_octez_errors)(const char *path);
     /* Sees every request before its handler. True: it took it, to reply or for http_handle later. */
     bool (*intercept)(void *context, struct http_request *request);
+    /* With `base`: sets the headers that can change while a handler has the request. NULL: none. */
+    void (*before_reply)(void *context, struct http_request *request);
 };
 
 /* A sequencer names its rollup in each answer, and an observer its chain of pre-blocks, by the first bytes of the id in hex. A

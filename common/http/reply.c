@@ -60,6 +60,10 @@ static void reply(struct exchange *exchange, const char *type, struct MHD_Respon
     if (exchange->is_left) {
         exchange_free(exchange);
     } else if (exchange->is_with_handler) {
+        const struct http_server_options *options = &exchange->server->options;
+
+        if (options->before_reply != NULL)
+            options->before_reply(options->context, &exchange->request);
         exchange->is_with_handler = false;
         poller_resume(exchange->server->poller, &exchange->suspension);
     }

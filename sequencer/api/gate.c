@@ -97,8 +97,9 @@ static bool uses_optimistic_state(const struct http_api *api, const struct http_
     return strncmp(request->path, "/v1/", 4) == 0 || strncmp(request->path, "/state/", 7) == 0;
 }
 
-static void name_rollup(const struct http_api *api, struct http_request *request)
+void api_name_rollup(void *context, struct http_request *request)
 {
+    const struct http_api *api = context;
     const uint8_t *address = sequencer_address(api->sequencer);
     char text[BASE58_TEXT_MAX];
 
@@ -120,7 +121,6 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
     if (!is_last && is_submission(request) && sequencer_is_blind(api->sequencer) &&
         submission_sender(request).is_public)
         return false;
-    name_rollup(api, request); /* it may have learnt the address meanwhile */
     if (lag_us == 0)
         pass(api, request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)
@@ -141,7 +141,6 @@ bool api_gate(void *context, struct http_request *request)
                   HTTP_CHAIN_HEADER ": this sequencer belongs to another network or namespace");
         return true;
     }
-    name_rollup(api, request);
     if (!name_history(api, request)) return true;
     if (served_is_node_path(request->path) && !octez_may_serve(api, request)) return true;
     /* A submission cannot be refused once a member has it. */

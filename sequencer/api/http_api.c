@@ -621,6 +621,7 @@ enum status http_api_open(struct http_api **ret_api,
         .routes_count = sizeof routes / sizeof routes[0],
         .context = api,
         .intercept = api_gate,
+        .before_reply = api_name_rollup,
         .has_octez_errors = served_is_node_path,
         .base = base,
         .connections_max =

@@ -130,6 +130,7 @@ void name_lists_close(struct http_api *api);
 
 /* gate.c: the server's intercept. */
 bool api_gate(void *context, struct http_request *request);
+void api_name_rollup(void *context, struct http_request *request); /* its before_reply */
 void api_gate_open(struct http_api *api, struct event_base *base);
 
 /* state_routes.c */

@@ -2,12 +2,14 @@
 """An answer belongs to the rollup and the question asked, with real servers: cursors of other histories, a sequencer
 that has lost its member, long lists of subkeys, and nodes of another rollup or chain."""
 
+import http.client
 import http.server
 import itertools
 import json
 import math
 import pathlib
 import shutil
+import signal
 import sys
 import threading
 
@@ -163,6 +165,19 @@ def stuck(world):
     observer.kill()
 
 
+def early_request(world):
+    step("a request that waits from before the rollup node's first answer")
+    world.rollup.signal(signal.SIGSTOP)
+    world.start_sequencer()
+    until(lambda: request(world.api_url + "/healthz")[0] == 200, 60, world.sequencer.tail)
+    early = http.client.HTTPConnection("127.0.0.1", world.api, timeout=60)
+    early.request("GET", "/v1/outcomes/item-1?wait=optimistic&timeout_ms=20000")
+    check("DSN-Rollup" not in head_of(world.api_url + "/status")[1], "the sequencer does not know its rollup yet")
+    world.rollup.signal(signal.SIGCONT)
+    check(early.getresponse().getheader("DSN-Rollup"), "the answer names no rollup")
+    early.close()
+
+
 def subkeys(world):
     step("more subkeys than one page has")
     world.stop_sequencer()
@@ -230,7 +245,7 @@ def test(args, directory, clusters):
     cursors(mocks)
     mocks.close()
     clusters.append(world := StateWorld(directory / "real", args.build))
-    for part in stuck, subkeys, foreign_nodes:
+    for part in stuck, early_request, subkeys, foreign_nodes:
         part(world)
 
 

@@ -107,7 +107,7 @@ def a_page_may_read(user: RecordingUser, index: int) -> None:
     reply = send(f"{user.url}/state/value?path={balance_path(BOB)}", headers=origin)
     check(reply.status == 200 and int(reply.headers["DSN-Preblock"]) >= index, f"{reply}")
     exposed = reply.headers.get_all("Access-Control-Expose-Headers")
-    check(exposed == ["DSN-Preblock", "DSN-Rollup", "DSN-History", "DSN-Chain"], f"{reply.headers}")
+    check(sorted(exposed) == ["DSN-Chain", "DSN-History", "DSN-Preblock", "DSN-Rollup"], f"{reply.headers}")
     reply = send(user.rollup["rollup_node_url"] + "/l1/deposit", headers=origin, method="OPTIONS")
     check(reply.status // 100 == 2 and reply.headers["Access-Control-Allow-Origin"] == "*", f"the rollup node: {reply}")
 
