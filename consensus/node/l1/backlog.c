@@ -6,6 +6,13 @@
 
 #define SAVE_EVERY_US 30000000u
 
+static bool awaits_answer(const struct backlog *backlog)
+{
+    for (size_t i = 0; i < backlog->others_count; i++)
+        if (!rollup_watch_has_polled(backlog->others[i])) return true;
+    return !backlog->has_polled;
+}
+
 void backlog_publish(struct backlog *backlog)
 {
     if (backlog->pressure == NULL) return;
@@ -14,7 +21,7 @@ void backlog_publish(struct backlog *backlog)
     backlog->view = pressure_view(backlog->pressure, clock_now_us());
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
     backlog->view.is_replaced = backlog->is_replaced;
-    backlog->view.awaits_answer = !backlog->has_polled;
+    backlog->view.awaits_answer = awaits_answer(backlog);
     if (backlog->view.is_assumed && backlog->runtime->options.allows_absent_rollup)
         backlog->view.limit_bytes = 0;
     if (epoch != NULL)
@@ -107,8 +114,13 @@ static void save(struct backlog *backlog)
 /* Only a node that follows L1 takes a replacement back: after a reorganization, or as the node of another rollup. */
 static void note_replacement(struct backlog *backlog)
 {
-    const enum rollup_node_state state = rollup_watch_state(backlog->watch);
+    enum rollup_node_state state = rollup_watch_state(backlog->watch);
 
+    for (size_t i = 0; i < backlog->others_count; i++) {
+        const enum rollup_node_state other = rollup_watch_state(backlog->others[i]);
+
+        if (state == ROLLUP_NODE_REPLACED || other == ROLLUP_NODE_OK) state = other;
+    }
     if (state == ROLLUP_NODE_REPLACED && !backlog->is_replaced)
         log_error("rollups: the rollup of namespace %u has replaced this committee, so this member "
                   "takes no transactions for it: docs/operate/lost-committee.md",
@@ -118,6 +130,34 @@ static void note_replacement(struct backlog *backlog)
                  backlog->namespace);
     if (state == ROLLUP_NODE_REPLACED || state == ROLLUP_NODE_OK)
         backlog->is_replaced = state == ROLLUP_NODE_REPLACED;
+    if (backlog->saved.is_replaced != backlog->is_replaced) save(backlog);
+}
+
+static void on_other_poll(void *backlog, const struct pressure_head *head)
+{
+    (void)head;
+    note_replacement(backlog);
+    backlog_publish(backlog);
+}
+
+static void ask_others(struct backlog *backlog)
+{
+    const struct runtime *runtime = backlog->runtime;
+    const struct node_options *options = &runtime->options;
+
+    if (backlog->namespace > 0 || backlog->others_count > 0) return;
+    for (size_t i = 0; i < options->retain_for_count; i++) {
+        const struct rollup_watch_options other = {
+            .node = options->retain_for[i],
+            .prefix = options->rollup_prefix,
+            .committee = &runtime->network->first.committee,
+            .on_poll = on_other_poll,
+            .context = backlog,
+        };
+
+        if (!url_is_same(&other.node, &options->rollup_nodes[0]))
+            backlog->others[backlog->others_count++] = rollup_watch_open(runtime->base, &other);
+    }
 }
 
 static void take_head(struct backlog *backlog, const struct pressure_head *head)
@@ -135,9 +175,10 @@ static void on_poll(void *context, const struct pressure_head *head)
 
     if (head != NULL) take_head(backlog, head);
     backlog->has_polled = true;
+    if (backlog->is_replaced || rollup_watch_state(backlog->watch) == ROLLUP_NODE_REPLACED)
+        ask_others(backlog);
     note_replacement(backlog);
-    if (backlog->saved_us == 0 || backlog->saved.is_replaced != backlog->is_replaced ||
-        clock_now_us() - backlog->saved_us >= SAVE_EVERY_US)
+    if (backlog->saved_us == 0 || clock_now_us() - backlog->saved_us >= SAVE_EVERY_US)
         save(backlog);
     backlog_publish(backlog);
     publish_wrapper(backlog);
@@ -181,5 +222,7 @@ void backlog_close(struct backlog *backlog)
 {
     save(backlog);
     rollup_watch_close(backlog->watch);
+    for (size_t i = 0; i < backlog->others_count; i++)
+        rollup_watch_close(backlog->others[i]);
     pressure_free(backlog->pressure);
 }

@@ -5,6 +5,7 @@
 
 #include "common/rollup/rollup.h"
 #include "consensus/node/l1/applied_file.h"
+#include "consensus/node/l1/hold.h"
 #include "consensus/node/l1/witness.h"
 #include "consensus/node/preblocks/stores.h"
 
@@ -14,11 +15,14 @@ struct backlog {
     namespace_t namespace;
     struct pressure *pressure; /* NULL: no rollup node */
     struct rollup_watch *watch;
+    /* The other rollup nodes of namespace 0. They are asked once the rollup of `watch` has left. */
+    struct rollup_watch *others[HOLD_ROLLUPS_MAX];
+    size_t others_count;
     struct pressure_view view; /* the latest */
     uint32_t wrapper;          /* as given to api_set_wrapper */
     const struct stores *stores;
     uint64_t applied; /* as last seen, also before this start */
-    bool is_replaced; /* likewise: the rollup has replaced the committee */
+    bool is_replaced; /* likewise: every rollup has replaced the committee */
     bool has_polled;
     struct applied_file saved;
     uint64_t saved_us;

@@ -28,6 +28,7 @@ struct rollup_watch {
     uint32_t wrapper;          /* its version there; 0: none */
     bool is_up;                /* the last poll succeeded */
     bool was_up;
+    bool has_polled;
     bool is_wrong;    /* the last poll found no rollup of this committee and namespace */
     bool is_replaced; /* and that one has been */
     struct log_change logged;
@@ -43,6 +44,7 @@ static void finish(struct rollup_watch *watch,
     struct witness *witness = watch->options.witness;
 
     if (witness != NULL) witness->awaited_until_us = 0;
+    watch->has_polled = true;
     watch->is_up = problem == NULL;
     watch->was_up |= watch->is_up;
     watch->is_replaced = problem == replaced;
@@ -191,6 +193,11 @@ void rollup_watch_close(struct rollup_watch *watch)
     tezos_call_cancel(&watch->l1_call);
     event_free(watch->timer);
     free(watch);
+}
+
+bool rollup_watch_has_polled(const struct rollup_watch *watch)
+{
+    return watch->has_polled;
 }
 
 bool rollup_watch_is_current(const struct rollup_watch *watch)

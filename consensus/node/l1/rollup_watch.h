@@ -38,6 +38,8 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
                                        const struct rollup_watch_options *options);
 void rollup_watch_close(struct rollup_watch *watch); /* NULL is fine */
 
+bool rollup_watch_has_polled(const struct rollup_watch *watch);
+
 /* True if the last poll succeeded and the node follows L1. */
 bool rollup_watch_is_current(const struct rollup_watch *watch);
 
