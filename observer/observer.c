@@ -275,6 +275,7 @@ static void on_second(void *context)
         follow(observer);
     }
     relay_tip(options->relay, observer->certified);
+    relay_set_ended(options->relay, observer_has_ended(observer));
     if (observer->listener.on_second != NULL)
         observer->listener.on_second(observer->listener.context);
 }
@@ -341,6 +342,13 @@ void observer_get_status(const struct observer *observer, struct observer_status
             observer->options.is_replica && !lag_is_caught_up(&observer->lag, observer->certified),
     };
     memcpy(ret->seconds, observer->seconds, sizeof ret->seconds);
+}
+
+bool observer_has_ended(const struct observer *observer)
+{
+    return watch_is_replaced(observer->watch) &&
+           (observer->certified >= watch_certified(observer->watch) ||
+            !members_is_up(observer->options.members));
 }
 
 const struct election_view *observer_election(const struct observer *observer)

@@ -71,6 +71,9 @@ struct observer_status {
 };
 void observer_get_status(const struct observer *observer, struct observer_status *ret);
 
+/* The committee is replaced, and the archive has all that its members still give. */
+bool observer_has_ended(const struct observer *observer);
+
 const struct election_view *observer_election(const struct observer *observer);
 const struct watch *observer_watch(const struct observer *observer);
 const struct observer_options *observer_parts(const struct observer *observer);

@@ -115,6 +115,12 @@ void relay_set_current(struct relay *relay, bool is_current)
     api_set_ready(relay->api, is_current);
 }
 
+void relay_set_ended(struct relay *relay, bool has_ended)
+{
+    api_set_pressure(relay->api, &(struct pressure_view){.is_replaced = has_ended}, 0, 0,
+                     relay->namespace);
+}
+
 struct api_counters relay_counters(const struct relay *relay)
 {
     struct api_counters counters;

@@ -35,6 +35,9 @@ void relay_serve_empty(struct relay *relay);
 /* Whether the archive has caught up with the network. Only then do readers get its end as the tip. */
 void relay_set_current(struct relay *relay, bool is_current);
 
+/* Whether a stream ends at the tip, because the committee is replaced. */
+void relay_set_ended(struct relay *relay, bool has_ended);
+
 struct api_counters relay_counters(const struct relay *relay);
 
 /* Other tokens and another certificate from now on, copied. */

@@ -7,6 +7,7 @@
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
 #include "common/election/election.h"
+#include "common/json_fields.h"
 #include "common/log.h"
 #include "common/membership/member_access.h"
 
@@ -80,6 +81,7 @@ static void read_member(struct watch_member *member,
     if (!is_up) return;
     member->round = number(json, "epoch") == epoch ? number(json, "round") : 0;
     member->certified = number(chain, "certified_index");
+    member->is_replaced = json_has_text(chain, "rollup_node", "replaced");
     member->rtt_us = taken_us;
     json_decref(member->submissions);
     member->submissions = read_submissions(json_object_get(json, "submissions"));
@@ -94,6 +96,7 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
     rollup->is_up = json != NULL && number(json, "rollup_up") != 0;
     rollup->is_ready = rollup->is_up && !json_is_string(json_object_get(json, "unready"));
     if (json == NULL) return;
+    rollup->has_replaced = json_is_true(json_object_get(json, "replaced"));
     rollup->level = (uint32_t)number(json, "level");
     rollup->level_seconds = json_number_value(json_object_get(json, "level_seconds"));
     rollup->accepted = number(json, "accepted_index");
@@ -414,6 +417,21 @@ bool watch_lacks_preblock(const struct watch *watch, uint64_t index)
         if (watch->member[i].is_ready && watch->member[i].certified < index)
             stake += committee->members[i].stake;
     return stake >= committee->quorum;
+}
+
+bool watch_is_replaced(const struct watch *watch)
+{
+    const struct committee *committee = &watch->options.committee->committee;
+    uint64_t replaced = 0, going_on = 0;
+
+    for (uint32_t i = 0; i < watch->members; i++) {
+        if (watch->member[i].is_replaced)
+            replaced += committee->members[i].stake;
+        else if (watch->member[i].is_ready)
+            going_on += committee->members[i].stake;
+    }
+    return (watch->rollup.has_replaced || replaced >= committee->validity) &&
+           going_on < committee->validity;
 }
 
 bool watch_lacks_namespace(const struct watch *watch)

@@ -1,4 +1,4 @@
-/* What members and a sequencer say of themselves, asked each second. Nothing here is signed: it is shown, and nothing rests on
+/* What members and a sequencer say of themselves, asked each second. Nothing here is signed: it is shown, and no pre-block rests on
  * it. The answers of a member or sequencer that names another network are dropped. */
 #ifndef OBSERVER_WATCH_H
 #define OBSERVER_WATCH_H
@@ -20,6 +20,7 @@ struct watch_member {
     char name[AUTHORITY_NAME_BYTES_MAX];
     bool is_up; /* it answered the last question */
     bool lacks_namespace;
+    bool is_replaced; /* by every rollup of the namespace, as it last said */
     bool is_ready;
     uint64_t since_ms;  /* when that changed last; 0: never */
     uint64_t round;     /* 0 while it is in another epoch */
@@ -32,7 +33,8 @@ struct watch_member {
 /* Of a rollup, as its sequencer tells. */
 struct watch_rollup {
     bool is_up;
-    bool is_ready; /* the sequencer, as at its /readyz */
+    bool is_ready;     /* the sequencer, as at its /readyz */
+    bool has_replaced; /* the committee */
     uint32_t level;
     double level_seconds;
     uint64_t accepted;
@@ -102,6 +104,10 @@ uint64_t watch_certified(const struct watch *watch);
 
 /* True if a quorum is ready, and has no certificate for this pre-block. */
 bool watch_lacks_preblock(const struct watch *watch, uint64_t index);
+
+/* The sequencer, or members of stake V, say that the rollup has replaced the committee. False while members of stake V go on,
+ * as they do for another rollup of the chain. So a faulty member can neither cause nor prevent it. */
+bool watch_is_replaced(const struct watch *watch);
 
 /* Ready members with a quorum of the stake do not list the observer's namespace. */
 bool watch_lacks_namespace(const struct watch *watch);

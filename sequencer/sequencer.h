@@ -136,6 +136,8 @@ struct guest_fate sequencer_guest_fate(const struct sequencer *sequencer,
 
 /* Why the rollup will apply no pre-block that is ordered now, on L1 or in the optimistic state; NULL if it will. */
 const char *sequencer_closed(const struct sequencer *sequencer);
+bool sequencer_is_replaced(
+    const struct sequencer *sequencer); /* the rollup has replaced its committee */
 bool sequencer_may_change_chain(const struct sequencer *sequencer);
 
 /* True in the last hour before our committee is replaced, or in the second half of a shorter wait. What is ordered then might not reach L1, so nothing is admitted. */

@@ -60,6 +60,11 @@ bool sequencer_may_change_chain(const struct sequencer *sequencer)
     return rollup_view_may_change_chain(&sequencer->rollup);
 }
 
+bool sequencer_is_replaced(const struct sequencer *sequencer)
+{
+    return sequencer->rollup.has_replaced;
+}
+
 const char *sequencer_closed(const struct sequencer *sequencer)
 {
     return sequencer->rollup.closed[0] != '\0' ? sequencer->rollup.closed

@@ -129,6 +129,9 @@ void http_set_header(struct http_request *request, const char *name, const char 
 /* The same, but such pages cannot read it. */
 void http_set_unexposed_header(struct http_request *request, const char *name, const char *value);
 
+/* Closes the connection after the reply. Only a new one follows a URL that has moved, or gets another server of a balancer. */
+void http_close_after(struct http_request *request);
+
 /* Every request is answered once, and gone then. Text gets a last newline; `json` is taken over. */
 void http_reply(struct http_request *request, int code, const char *type, const char *text);
 void http_reply_json(struct http_request *request, int code, json_t *json);

@@ -43,6 +43,11 @@ void http_set_unexposed_header(struct http_request *request, const char *name, c
     set_header(request->exchange, name, value, false);
 }
 
+void http_close_after(struct http_request *request)
+{
+    set_header(request->exchange, "Connection", "close", false);
+}
+
 void exchange_free(struct exchange *exchange)
 {
     if (exchange == NULL) return;

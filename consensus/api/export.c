@@ -273,6 +273,14 @@ static void send_subdag(struct exported *export, struct rope **place)
     grpc_slice_buffer_destroy(&message);
 }
 
+/* Otherwise the reader could not tell a replaced committee from an idle one. A reader beyond the tip knows more than we do. */
+static bool has_read_replaced_chain(const struct exported *export)
+{
+    const struct api_chain *chain = call_chain(export->call);
+    return chain->pressure.view.is_replaced &&
+           export->next_send == tip_of(chain, export->certified) + 1;
+}
+
 /* Gives gRPC the next pre-block when it is there and gRPC is free; wants more. May end the call. */
 static void send_next(struct exported *export)
 {
@@ -290,6 +298,9 @@ static void send_next(struct exported *export)
         } else if (export->next_send > call_chain(export->call)->last) {
             call_finish(export->call, GRPC_STATUS_UNAVAILABLE,
                         "this node is no member of the present committee", NULL);
+            return;
+        } else if (has_read_replaced_chain(export)) {
+            call_finish(export->call, GRPC_STATUS_UNAVAILABLE, ANSWER_REPLACED, NULL);
             return;
         }
     }

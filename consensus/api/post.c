@@ -175,6 +175,7 @@ static void run_command(struct command *command)
         break;
     case COMMAND_PRESSURE:
         api->chains[command->ns].pressure = command->pressure;
+        if (command->pressure.view.is_replaced) exports_on_tip(api);
         break;
     case COMMAND_QUOTA:
         api->chains[command->ns].quota = command->quota;

@@ -246,6 +246,14 @@ void events_second(struct events *events, json_t *data)
     free(second);
 }
 
+void events_end_at_tip(struct events *events)
+{
+    for (uint32_t i = events->count; i-- > 0;) {
+        struct listener *listener = events->listeners[i];
+        if (listener->next > events->last && sse_is_idle(listener->stream)) cut(listener);
+    }
+}
+
 uint32_t events_listeners(const struct events *events)
 {
     return events->count;

@@ -67,6 +67,9 @@ bool events_are_news_wanted(const struct events *events);
 /* Each second: `data` (an object, taken over) under the name "second". */
 void events_second(struct events *events, json_t *data);
 
+/* Ends the streams that have had every pre-block. */
+void events_end_at_tip(struct events *events);
+
 uint32_t events_listeners(const struct events *events);
 
 #endif

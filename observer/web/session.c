@@ -53,8 +53,7 @@ static void refuse(void *owner, void *context)
     struct http_request *request = context;
 
     sessions->counters.refused++;
-    /* A balancer of TCP connections chooses another replica only for a new connection. */
-    http_set_header(request, "Connection", "close");
+    http_close_after(request);
     http_fail(request, 503, "replica_behind",
               "this replica has pre-block %" PRIu64 ", and you have seen %" PRIu64 "; ask again",
               archive_last(sessions->archive), sessions_seen(sessions, request));

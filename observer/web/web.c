@@ -80,7 +80,9 @@ static void get_readyz(void *context, struct http_request *request)
                         watch_rollup(observer_watch(web->observer))->is_ready ? "ready"
                                                                               : "unready");
     web_issue_ticket(web, request);
-    if (archive_is_damaged(web->archive))
+    if (watch_is_replaced(observer_watch(web->observer)))
+        http_fail(request, 503, "not_ready", ANSWER_REPLACED);
+    else if (archive_is_damaged(web->archive))
         http_fail(request, 503, "not_ready", "the archive is damaged; the log says where");
     else if (archive_failure(web->archive) != NULL)
         http_fail(request, 503, "not_ready", "the archive cannot be written; the log says why");
@@ -313,7 +315,9 @@ static void name_namespace(const struct web *web, struct http_request *request)
 static bool begin_request(void *context, struct http_request *request)
 {
     const struct web *web = context;
+    const struct watch *watch = observer_watch(web->observer);
 
+    if (watch_rollup(watch)->has_replaced || watch_is_replaced(watch)) http_close_after(request);
     name_namespace(web, request);
     http_set_header(request, HTTP_CHAIN_HEADER, gateway_chain(web->gateway));
     archive_clear_read_error(web->archive);
@@ -333,6 +337,7 @@ static void on_second(void *context)
     struct web *web = context;
 
     waiters_wake(web->early);
+    if (observer_has_ended(web->observer)) events_end_at_tip(web->events);
     events_second(web->events, json_status(web->observer, 1));
     gateway_second(web->gateway);
     graph_tend(web->graph, events_are_news_wanted(web->events));

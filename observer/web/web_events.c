@@ -40,6 +40,18 @@ static bool check_digest(const struct web *web,
     return !differs;
 }
 
+/* With the digest of pre-block `after`, so that a reader with a bare index learns which chain it waits on. */
+static json_t *first_state(const struct web *web, uint64_t after)
+{
+    json_t *state = json_status(web->observer, OBSERVER_SECONDS);
+    struct archive_block block;
+
+    if (after > 0 && after >= archive_first(web->archive) && after <= archive_last(web->archive) &&
+        archive_block(web->archive, &block, after))
+        json_object_set_new(state, "digest", json_digest(&block.digest));
+    return state;
+}
+
 /* After `after` or the header that browsers send when they connect again; else from now on. False if the request must wait. */
 static bool answer(void *owner, void *context, bool is_last)
 {
@@ -61,12 +73,16 @@ static bool answer(void *owner, void *context, bool is_last)
                   "after: the newest pre-block that this observer knows of is %" PRIu64
                   ", expected %" PRIu64,
                   newest, after);
+    else if (after >= last && observer_has_ended(web->observer))
+        http_fail(request, 409, "wrong_chain",
+                  "the chain has changed: " ANSWER_REPLACED
+                  ", whose last pre-block here is %" PRIu64,
+                  last);
     else if (after + 1 < first)
         http_fail(request, 404, "not_found", "pre-blocks %" PRIu64 " to %" PRIu64 " are here",
                   first, last);
     else
-        events_listen(web->events, request, json_status(web->observer, OBSERVER_SECONDS), after,
-                      dag != 0);
+        events_listen(web->events, request, first_state(web, after), after, dag != 0);
     return true;
 }
 

@@ -136,6 +136,7 @@ bool api_gate(void *context, struct http_request *request)
 {
     struct http_api *api = context;
 
+    if (sequencer_is_replaced(api->sequencer)) http_close_after(request);
     if (is_for_other_chain(api, request)) {
         http_fail(request, 421, "wrong_chain",
                   HTTP_CHAIN_HEADER ": this sequencer belongs to another network or namespace");

@@ -534,6 +534,7 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(object, "constants", unmet);
     json_object_set_new(object, "halt", halt_json(&status.halt));
     json_object_set_new(object, "governance", governance_json(api, &status));
+    json_object_set_new(object, "replaced", json_boolean(sequencer_is_replaced(api->sequencer)));
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
     http_reply_json(request, 200, object);

@@ -62,6 +62,7 @@ static void find_closure(struct read *read, const struct rollup_read *head)
 
     if (head->status == ERR_IO) return;
     state->is_foreign = head->status == ERR_CONFIG;
+    state->has_replaced = head->has_replaced;
     if (!head->is_wrapped && read->was_wrapped)
         (void)snprintf(state->closed, sizeof state->closed, "the rollup has left DSN");
     else if ((head->progress.options.flags & WRAPPED_LEAVE) != 0)
@@ -161,6 +162,7 @@ void rollup_state_read(struct rollup_client *client,
                        bool is_governed)
 {
     const struct rollup_source unchecked = {.prefix = source->prefix};
+    struct rollup_source at_head = *source;
     struct read *read = calloc(1, sizeof *read);
 
     CHECK(read != NULL);
@@ -173,7 +175,8 @@ void rollup_state_read(struct rollup_client *client,
     read->was_wrapped = was_wrapped;
     read->may_change_chain = was_wrapped || is_governed;
     read->left = 2;
-    rollup_get_values(client, on_head, read, source, hash, HEAD_KEYS);
+    at_head.asks_if_replaced = read->may_change_chain;
+    rollup_get_values(client, on_head, read, &at_head, hash, HEAD_KEYS);
     rollup_get_values(client, on_finalized, read, read->may_change_chain ? source : &unchecked,
                       "finalized", ROLLUP_APPLIED | ROLLUP_ITEMS);
 }

@@ -38,6 +38,7 @@ struct rollup_state {
     uint64_t guest_work;
     bool is_final_ours; /* the finalized block has our chain too; else `finalized` is 0 */
     bool is_foreign;    /* it is closed because it follows another committee */
+    bool has_replaced;  /* and it has followed ours before */
     char closed[256]; /* why the rollup takes none of our pre-blocks; "" if it does, or may soon */
 };
 

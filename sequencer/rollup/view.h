@@ -24,6 +24,7 @@ struct rollup_view {
     uint64_t l1_time_read_us;  /* when its `l1_seconds` was first read */
     int32_t progress_level;    /* of the last head that applied a pre-block, or had none to apply */
     char closed[256];          /* `closed` of a later head; there is no state meanwhile */
+    bool has_replaced;         /* of that head too */
     bool stopped;              /* after an alarm, or while closing: start no request */
 };
 

@@ -33,6 +33,7 @@ async function follow(network) {
     } catch (failure) {
       if (!(failure instanceof Refused)) throw failure;
       record("changed", failure.code);
+      await sleep(500);
     }
   }
 }

@@ -29,6 +29,7 @@ def follow(network: dsn.Network) -> None:
                 record("preblock", preblock.index, preblock.digest, len(preblock.transactions))
         except dsn.Refused as refusal:
             record("changed", refusal.code)
+            time.sleep(0.5)
 
 
 def watch(stream: dsn.Stream) -> None:

@@ -10,27 +10,24 @@ class PublicUrl:
 
     def __init__(self, port: int) -> None:
         self.port = port
-        self.open: set[socket.socket] = set()
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
 
     def move(self, port: int) -> None:
+        """As DNS does: the open connections stay."""
         self.port = port
-        self.cut(*self.open.copy())
 
     def accept(self) -> None:
         while True:
             threading.Thread(target=self.relay, args=[self.listener.accept()[0]], daemon=True).start()
 
     def relay(self, near: socket.socket) -> None:
-        self.open.add(near)
         with contextlib.suppress(OSError), near, socket.create_connection(("127.0.0.1", self.port)) as far:
             back = threading.Thread(target=self.copy, args=[far, near], daemon=True)
             back.start()
             self.copy(near, far)
             back.join()
-        self.open.discard(near)
 
     def copy(self, source: socket.socket, target: socket.socket) -> None:
         with contextlib.suppress(OSError):

@@ -2,6 +2,8 @@
 
 A Python and a JavaScript program keep running at one public URL, and their records must equal the rollup's."""
 
+import contextlib
+import http.client
 import itertools
 import json
 import pathlib
@@ -25,6 +27,7 @@ KERNEL = "tests/kernel/wallets/payments.wasm"
 HERE = pathlib.Path(__file__).parent
 BEFORE, AFTER = 6, 2  # payments of each program, so that the new chain stays shorter than the old one
 WAIT = 600
+CHANGED = ["changed", "wrong_chain"]
 
 
 @dataclass
@@ -100,9 +103,11 @@ class Bookkeeper:
         check(row and row.value["balance"] == totals[-1], f"L1 has {row}")
 
         chains = [[["preblock", *each] for each in servers.preblocks()] for servers in (old, new)]
-        wanted = [*chains[0], ["changed", "wrong_chain"], *chains[1]]
-        self.wait("preblock", len(wanted) - 1)
-        check(self.records("preblock", "changed") == wanted, f"it has followed {self.records('preblock', 'changed')}")
+        until(lambda: chains[1][-1] in self.records("preblock"), WAIT, self.process.tail)
+        followed = self.records("preblock", "changed")
+        first, *again, last = (list(run) for is_end, run in itertools.groupby(followed, CHANGED.__eq__) if not is_end)
+        # Until the URL has moved, each new start gets the old chain again.
+        check([first, last] == chains and all(run == first[:len(run)] for run in again), f"it has followed {followed}")
 
 
 def start_bookkeepers(stage: Stage, old: Servers, url: str) -> list[Bookkeeper]:
@@ -152,6 +157,27 @@ def positions_are_refused(old: Servers, new: Servers, history: str) -> None:
     step("a stored position of the old chain is refused")
 
 
+def old_observer_ends(stage: Stage, old: Servers) -> None:
+    """Its members are down, so only its sequencer tells it."""
+    until(lambda: REPLACED in ask(old.observer + "/readyz")[1], WAIT, "the old observer is not ready")
+    for url in old.observer, old.sequencer:
+        with contextlib.closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=WAIT)) as connection:
+            connection.request("GET", "/v1/rollup")
+            check(connection.getresponse().will_close, f"{url} keeps its clients' connections")
+    digests, followed = [digest for _, digest, _ in old.preblocks()], []
+    try:
+        for preblock in dsn.Network(old.observer).follow(0, WAIT):
+            followed.append(preblock.digest)
+    except dsn.Refused as refusal:
+        check(refusal.code == "wrong_chain" and REPLACED in str(refusal), f"{refusal}")
+    check(followed == digests, f"the old chain: {followed}")
+    listener = stage.old.spawn([stage.old.build / "cli/dsn-listener", "--export-url",
+                                f"http://127.0.0.1:{old.port + 1}", "--json"], "old-listener")
+    until(lambda: all(text in listener.log.read_text() for text in (*digests, REPLACED)), WAIT, listener.tail)
+    listener.kill()
+    step("the old observer gives its whole chain, and then says that the committee is replaced")
+
+
 def replace_in_notice(stage: Stage) -> None:
     old = Servers(stage.old, stage.node_url)
     old.wait_serving()
@@ -197,4 +223,5 @@ def replace_in_notice(stage: Stage) -> None:
     until(lambda: read(new.observer + "/v1/rollup")["announcements"] == [], WAIT, "the kernel is cancelled")
     step("the new sequencer has the first outcomes, and the programs' records equal the rollup's")
     positions_are_refused(old, new, history)
+    old_observer_ends(stage, old)
     old_members_refuse(stage)

@@ -4,33 +4,31 @@
 import argparse
 import pathlib
 import re
+import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import Cluster, main, until
-from tests.lib.lost_committee import GOVERNANCE
+from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Cluster, Process, check, free_port_base, main, step, until
+from tests.lib.lost_committee import GOVERNANCE, REPLACED
 from tests.lib.payments_network import BRIDGE
-from tests.lib.replaced_in_notice import KERNEL, Stage, read, replace_in_notice
+from tests.lib.replaced_in_notice import KERNEL, WAIT, Stage, read, replace_in_notice
 from tests.lib.wallet_user import signer
-from tests.lib.web import answer_of, fetch
+from tests.lib.web import answer_of, ask, fetch
 
 import dsn  # isort: skip
 
 TIMEOUT_LEVELS = 20
+WRONG_CHAIN = -8  # of libdsn
 PAYER = signer(99).address
 
 
-def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
-    for name in "old", "new":
-        (directory / name).mkdir()
-        clusters.append(Cluster(directory / name, args.build, 1))
-        clusters[-1].make_committee()
-    old, new = clusters
-    url, packed = f"http://127.0.0.1:{old.base}", directory / "packed.wasm"
+def start_rollup(args: argparse.Namespace, old: Cluster, new: Cluster, number: int, timeout: int) -> Stage:
+    url, packed = f"http://127.0.0.1:{old.base + number}", old.directory / f"packed-{number}.wasm"
     old.run(old.tool("dsn"), "kernel", "pack", "--kernel", args.build / KERNEL, "--committee", old.committee,
-            "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", TIMEOUT_LEVELS, "--governance", GOVERNANCE,
+            "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", timeout, "--governance", GOVERNANCE,
             "--output", packed)
-    old.spawn(old.rollup_command(packed, directory / "rollup", old.base, "--block-time", "300ms"), "rollup")
+    old.spawn(old.rollup_command(packed, old.directory / f"rollup-{number}", old.base + number, "--block-time",
+                                 "300ms"), f"rollup-{number}")
     until(lambda: fetch(url + "/global/smart_rollup_address"), 60, "dsn-rollup answers")
 
     def decide(*flags: object) -> None:
@@ -43,7 +41,79 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     def deposit(_: str, receiver: str, mutez: int) -> None:
         answer_of(url + "/l1/deposit", {"source": PAYER, "data": dsn.address_bytes(receiver).hex(), "mutez": mutez})
 
-    replace_in_notice(Stage(old, new, url, TIMEOUT_LEVELS, decide, deposit))
+    return Stage(old, new, url, timeout, decide, deposit)
+
+
+def another_rollup_stays(gone: Stage, stays: Stage) -> None:
+    old = gone.old
+    for flags in (("--retain-for", f"{gone.node_url},{stays.node_url}"),
+                  ("--rollup-node-url", gone.node_url, "--bridge-node-url", stays.node_url)):
+        old.kill9(1)
+        old.start_all(*flags)
+        until(lambda: old.value(1, "rollup_node") == "wrong_rollup", WAIT, lambda: f"{old.status(1)}")
+        submit(old, 1, flags[0])
+    stays.decide("--committee-next", stays.new.committee)
+    until(lambda: REPLACED in old.get(1, "/readyz")[1], WAIT, "the last rollup leaves")
+    step("a member goes on until every rollup of its namespace has replaced the committee")
+
+
+def submit(cluster: Cluster, n: int, text: str) -> None:
+    cluster.run(cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(n, TRANSACTIONS), "--text", text)
+
+
+def one_member_is_not_believed(cluster: Cluster) -> None:
+    def probe(*members: int) -> Process:
+        return cluster.spawn([cluster.build / "tests/clients_c/libdsn_probe", cluster.committee, "follow", 0,
+                              ",".join(cluster.url(n, EXPORT) for n in members)], f"probe-{len(members)}")
+
+    def claim(n: int) -> None:
+        cluster.kill9(n)
+        arguments = cluster.node_arguments(n)
+        data = pathlib.Path(arguments[arguments.index("--data-dir") + 1])
+        shutil.copy(ROOT / "tests/golden/applied_v1_replaced.txt", data / "applied-0")
+        cluster.start(n, "--rollup-node-url", f"http://127.0.0.1:{free_port_base(1)}")
+        until(lambda: cluster.value(n, "rollup_node") == "replaced", WAIT, f"member {n} says that it is replaced")
+
+    def members_up() -> list[bool]:
+        return [member["up"] for member in read(observer + "/v1/status")["members"]]
+
+    port = free_port_base(2)
+    observer = f"http://127.0.0.1:{port}"
+    cluster.start_all("--init")
+    cluster.spawn(cluster.observer_command(cluster.directory / "observer", port), "observer")
+    submit(cluster, 2, "history")
+    until(lambda: fetch(observer + "/v1/preblocks/1"), WAIT, "the observer has a pre-block")
+    until(lambda: all(cluster.value(n, "certified_index") for n in cluster.nodes), WAIT, "all members have it")
+    cluster.kill9(1, 2, 3, 4)
+    until(lambda: not any(members_up()), WAIT, "the observer sees no member")
+    claim(1)
+    until(lambda: members_up() == [True, False, False, False], WAIT, "the observer hears that member alone")
+    check(REPLACED not in ask(observer + "/readyz")[1], "the observer believes one member")
+    single = probe(1)
+    until(lambda: single.log.read_text().count(REPLACED) > 1, WAIT, single.tail)
+    check(single.is_alive(), f"libdsn believes one member: {single.tail()}")
+
+    claim(2)
+    claim(3)
+    until(lambda: REPLACED in ask(observer + "/readyz")[1], WAIT, "the observer believes three members")
+    most = probe(1, 2, 3, 4)
+    most.wait(WAIT)
+    check(all(text in most.log.read_text() for text in (b"history".hex(), f"- {WRONG_CHAIN} ", REPLACED)), most.tail())
+    step("an observer and libdsn believe three members of four, and not one")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    for name, count in ("old", 1), ("new", 1), ("four", 4):
+        (directory / name).mkdir()
+        clusters.append(Cluster(directory / name, args.build, count))
+        clusters[-1].make_committee()
+    old, new, four = clusters
+    stage = start_rollup(args, old, new, 0, TIMEOUT_LEVELS)
+    replace_in_notice(stage)
+    another_rollup_stays(stage, start_rollup(args, old, new, 1, 3))
+    old.close()
+    new.close()
+    one_member_is_not_believed(four)
 
 
 if __name__ == "__main__":
