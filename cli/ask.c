@@ -13,6 +13,7 @@
 
 static bool checks_rollup;
 static char expected_rollup[BASE58_TEXT_MAX]; /* "": not known yet */
+static char last_history[HTTP_HEADER_BYTES_MAX + 1];
 
 struct question {
     const struct server *server;
@@ -28,6 +29,13 @@ static void on_header(void *context, const char *name, const char *value)
 
     if (strcasecmp(name, HTTP_ROLLUP_HEADER) == 0)
         (void)snprintf(question->rollup, HTTP_HEADER_BYTES_MAX + 1, "%s", value);
+    if (strcasecmp(name, HTTP_HISTORY_HEADER) == 0)
+        (void)snprintf(last_history, sizeof last_history, "%s", value);
+}
+
+const char *ask_history(void)
+{
+    return last_history;
 }
 
 static void on_done(void *context, const struct tezos_reply *reply)

@@ -64,6 +64,9 @@ enum status ask_kernel(bool *ret_passes,
                        const char *block,
                        struct error_line *error);
 
+/* The header DSN-History of the last answer that had one; "": none had. */
+const char *ask_history(void);
+
 struct answer {
     int code;     /* the HTTP status; 0: none */
     json_t *json; /* of any status, or NULL; the caller frees it */

@@ -105,6 +105,7 @@ static enum status ask_rows(json_t **ret_answer,
         reading_add(reading, "order", settings->is_descending ? "desc" : NULL);
         reading_add(reading, "limit", limit);
         reading_add(reading, "cursor", cursor);
+        reading_add(reading, "history", cursor != NULL ? unless_empty(ask_history()) : NULL);
         json_decref(page);
         const enum status status = ask_list(&page, reading, "rows");
         if (status != OK) {

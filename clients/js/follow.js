@@ -23,6 +23,10 @@ export async function* follow(servers, after, digest, timeoutMs, patienceMs) {
       if (after === 0) chain.name = undefined; // the beginning is in every chain
       try {
         for await (const preblock of followOne(server, chain, after, digest, timeoutMs, servers.length > 1)) {
+          if (typeof preblock === "string") {
+            digest = preblock;
+            continue;
+          }
           deadline = null;
           if (preblock === null) continue;
           ({ index: after, digest } = preblock);
@@ -40,7 +44,8 @@ export async function* follow(servers, after, digest, timeoutMs, patienceMs) {
   }
 }
 
-/** Yields null for a heartbeat. Ends when there was nothing new for a while, and others may know more. */
+/** Yields null for a heartbeat, and the digest of pre-block `after` when it learns that.
+ * Ends when there was nothing new for a while, and others may know more. */
 async function* followOne(server, chain, after, digest, timeoutMs, hasOthers) {
   let fresh = Date.now();
   const path = `/v1/events?after=${after}${digest ? `&digest=${digest}` : ""}`;
@@ -55,6 +60,9 @@ async function* followOne(server, chain, after, digest, timeoutMs, hasOthers) {
     } else if (name !== "state") { // which opens every stream, also one that fails right after it
       yield null;
       if (hasOthers && Date.now() - fresh > STALE_MS) return;
+    } else if (!digest && typeof data?.digest === "string" && DIGEST.test(data.digest)) {
+      digest = data.digest;
+      yield digest;
     }
   }
 }

@@ -5,7 +5,7 @@ import re
 import time
 from binascii import unhexlify
 from dataclasses import dataclass
-from typing import Any, Iterator, List, Optional, Sequence
+from typing import Any, Iterator, List, Optional, Sequence, Union
 
 from dsn.errors import Error, Refused, Unreachable, sum_up
 from dsn.server import Origin, Server, blame
@@ -38,6 +38,9 @@ def follow(servers: Sequence[Server], after: int, digest: Optional[str], timeout
                 chain.known.clear()
             try:
                 for preblock in follow_one(server, chain, after, digest, timeout, len(servers) > 1):
+                    if isinstance(preblock, str):
+                        digest = preblock
+                        continue
                     deadline = None
                     if preblock is not None:
                         yield preblock
@@ -54,8 +57,9 @@ def follow(servers: Sequence[Server], after: int, digest: Optional[str], timeout
 
 
 def follow_one(server: Server, chain: Origin, after: int, digest: Optional[str], timeout: float,
-               has_others: bool) -> Iterator[Optional[PreBlock]]:
-    """Yields None for a heartbeat. Ends when there was nothing new for a while, and others may know more."""
+               has_others: bool) -> Iterator[Union[PreBlock, str, None]]:
+    """Yields None for a heartbeat, and the digest of pre-block `after` when it learns that. Ends when there was nothing
+    new for a while, and others may know more."""
     fresh = time.monotonic()
     path = f"/v1/events?after={after}" + (f"&digest={digest}" if digest else "")
     with contextlib.closing(server.events(path, timeout, chain)) as events:
@@ -71,6 +75,9 @@ def follow_one(server: Server, chain: Origin, after: int, digest: Optional[str],
                 yield None
                 if has_others and time.monotonic() - fresh > STALE_SECONDS:
                     return
+            elif not digest and isinstance(data, dict) and re.fullmatch(DIGEST, str(data.get("digest"))):
+                digest = str(data["digest"])
+                yield digest
 
 
 def read_preblock(server: Server, event: Any, index: int, previous: Optional[str], timeout: float) -> PreBlock:

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Network, Rollup, addressOf } from "dsn";
 
 const [publicKey, action] = process.argv.slice(2);
@@ -28,7 +29,12 @@ const preblocks = network.follow(last - 1, { patienceMs: 300_000 });
 const { digest } = (await preblocks.next()).value;
 const rows = reader.table("balance").scan({ pageSize: 1 });
 await rows.next();
+const idle = assert.rejects(network.follow(last).next(), { code: "wrong_chain" });
+const metrics = async () => (await fetch(`${process.env.DSN_SEQUENCER_URL}/metrics`)).text();
+while (!(await metrics()).includes("\ndsn_observer_listeners 2\n")) await sleep(100);
+await metrics(); // a turn in which the follower reads its first event
 run(`dsn rewind ${kept}`);
+await idle;
 await assert.rejects(preblocks.next(), { code: "wrong_chain" });
 await assert.rejects(rows.next(), { code: "wrong_chain" });
 await assert.rejects(network.follow(kept, { digest }).next(), { code: "wrong_chain" });

@@ -3,12 +3,14 @@
 
 import argparse
 import datetime
+import http.server
 import json
 import pathlib
 import re
 import shutil
 import struct
 import sys
+import threading
 import time
 from collections.abc import Iterator
 
@@ -17,7 +19,7 @@ from tests.lib.dev_author import ALICE, OTHER, Author
 from tests.lib.dev_network import Dev, fails, finalize
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
 from tests.lib.package import javascript
-from tests.lib.web import answer_of, ask, fetch
+from tests.lib.web import answer_of, ask, fetch, send
 from tests.lib.wrapped import GUEST
 
 import dsn  # isort: skip
@@ -128,6 +130,24 @@ def says_changed(preblocks: Iterator[object]) -> None:
         check(refusal.code == "wrong_chain", f"{refusal}")
 
 
+def table_stops(author: Author, old: str) -> None:
+    """Its first page is of the history `old`, and the second request reaches the rewound sequencer."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            reply = send(author.url + re.sub(r"limit=\d+", "limit=1", self.path))
+            self.send_response(reply.status)
+            self.send_header("DSN-History", old)
+            self.end_headers()
+            self.wfile.write(reply.body)
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        table = Process([author.build / "cli/dsn", "table", "balance", "--sequencer-url",
+                         f"http://127.0.0.1:{server.server_port}"], author.directory / "table.log")
+        check(table.wait(60) == 3 and "chain has changed" in table.log.read_text(), table.tail())
+        server.shutdown()
+
+
 def followers_stop(author: Author) -> None:
     signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
     rollup, network = dsn.Rollup(author.url), dsn.Network(author.url)
@@ -141,12 +161,24 @@ def followers_stop(author: Author) -> None:
     readers = [Process(command, author.directory / f"{name}.log") for name, command in commands.items()]
     for reader in readers:
         until(lambda reader=reader: digest in reader.log.read_text(), 60, reader.tail)
+    until(lambda: "\ndsn_observer_listeners 1\n" in ask(author.url + "/metrics")[1], 60, "one stream is open")
+    history = send(author.url + "/v1/rollup").headers["DSN-History"]
+    has_said = threading.Event()
+
+    def follow_idle() -> None:
+        says_changed(network.follow(last, WAIT))
+        has_said.set()
+
+    threading.Thread(target=follow_idle, daemon=True).start()
+    until(lambda: "\ndsn_observer_listeners 2\n" in ask(author.url + "/metrics")[1], 60, "a follower waits at the tip")
     author.run(f"dsn rewind {kept}")
     says_changed(preblocks)
     says_changed(rows)
+    table_stops(author, history)
     while rollup.call(signer, action).preblock <= last:
         pass
     says_changed(network.follow(last, WAIT, digest=digest))
+    until(has_said.is_set, 60, "a follower that has had no pre-block says that the chain has changed")
     check("bad_cursor" in ask(f"{author.url}/v1/outcomes?after={cursor}")[1], "a list goes on after a deleted outcome")
     readers += [Process([*listen, last, "--from-digest", digest, *flags], author.directory / f"from-{len(flags)}.log")
                 for flags in ([], ["--committee", committee])]
