@@ -88,7 +88,7 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
                   "submissions",
                   state->closed);
     memcpy(rollup->closed, state->closed, sizeof rollup->closed);
-    rollup->has_replaced = state->has_replaced;
+    rollup->has_replaced = is_closed && state->has_replaced;
     if (!is_closed) return true;
     rollup->has_state = false;
     ahead_suspend(sequencer->ahead);

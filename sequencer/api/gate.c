@@ -27,8 +27,12 @@ static bool name_history(const struct http_api *api, struct http_request *reques
         (void)snprintf(own + strlen(own), sizeof own - strlen(own), ".%" PRIu32, rewinds);
     http_set_header(request, HTTP_HISTORY_HEADER, own);
     if (wanted == NULL || strcmp(wanted, own) == 0) return true;
-    http_fail(request, 409, "wrong_chain", "history: the rollup's chain has changed; it is %s here",
-              own);
+    /* A client that has moved on can still come here by a pooled connection, and must try again. */
+    if (sequencer_is_replaced(api->sequencer))
+        http_fail(request, 503, "no_state", "%s", sequencer_closed(api->sequencer));
+    else
+        http_fail(request, 409, "wrong_chain",
+                  "history: the rollup's chain has changed; it is %s here", own);
     return false;
 }
 

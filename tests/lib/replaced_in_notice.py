@@ -164,6 +164,7 @@ def old_observer_ends(stage: Stage, old: Servers) -> None:
         with contextlib.closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=WAIT)) as connection:
             connection.request("GET", "/v1/rollup")
             check(connection.getresponse().will_close, f"{url} keeps its clients' connections")
+    check(ask(old.observer + "/v1/state?path=/index&history=00")[0] == 503, "a client of the new chain must try again")
     digests, followed = [digest for _, digest, _ in old.preblocks()], []
     try:
         for preblock in dsn.Network(old.observer).follow(0, WAIT):
