@@ -99,17 +99,24 @@ bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level)
     return true;
 }
 
-void bridge_force(struct forcing *here, uint64_t delayed, int32_t level)
+bool bridge_is_overdue(int32_t level, bool is_ordered)
 {
     struct path path;
     int32_t came = level;
 
+    path_set_item(&path, "/log", done.items + 1);
+    storage_read_at(&path, 0, &came, sizeof came);
+    return (uint64_t)(level - came) > pace_levels(bridge.timeout) << is_ordered;
+}
+
+void bridge_force(struct forcing *here, uint64_t delayed, int32_t level)
+{
+    struct path path;
+
     here->from = done.items;
     here->until = storage_read_u64("/log");
     if (bridge.timeout == 0 || forcing.until > 0 || here->until == here->from) return;
-    path_set_item(&path, "/log", done.items + 1);
-    storage_read_at(&path, 0, &came, sizeof came);
-    if ((uint64_t)(level - came) <= pace_levels(bridge.timeout) << (delayed > done.items)) return;
+    if (!bridge_is_overdue(level, delayed > done.items)) return;
 
     /* What trapped at the cursor did so before these items: it is tried anew. */
     path_set(&path, "/run");

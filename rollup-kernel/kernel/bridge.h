@@ -81,6 +81,9 @@ bool bridge_acknowledges(void);
 /* A transfer of a contract, behind its two bytes of kind. True when it was the bridge's, to this rollup. */
 bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level);
 
+/* True if the oldest item that is not applied has waited for more than T levels, or 2T if `is_ordered`. */
+bool bridge_is_overdue(int32_t level, bool is_ordered);
+
 /* Forces the log at the place in `here`, if its oldest item is overdue. `delayed` is of the last accepted header. */
 void bridge_force(struct forcing *here, uint64_t delayed, int32_t level);
 

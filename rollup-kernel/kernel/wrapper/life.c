@@ -100,12 +100,16 @@ bool life_is_closed(void)
 }
 
 /* The time of a pre-block comes from the committee, which must not be able to skip the guest's timelocks. A sequencer has no L1
- * time. Waiting changes no result, so its state is the same. */
+ * time. Waiting changes no result, so its state is the same.
+ *
+ * Nor may the guest see a late time before it has the items of 2T levels earlier. Only a new L1 level begins a forcing, so those
+ * can be left when a long one ends. */
 bool wrapper_holds(const struct preblock *preblock)
 {
     return life_is_closed() ||
            (bridge.timeout > 0 &&
-            preblock->timestamp / 1000 > progress.l1_time + WRAPPED_AHEAD_SECONDS_MAX);
+            (preblock->timestamp / 1000 > progress.l1_time + WRAPPED_AHEAD_SECONDS_MAX ||
+             bridge_is_overdue((int32_t)progress.l1_level, true)));
 }
 
 /* ---- adopting and upgrading ------------------------------------------------------------------ */

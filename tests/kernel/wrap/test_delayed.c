@@ -259,6 +259,28 @@ static void a_preblock_of_the_future_waits_and_items_do_not(void **state)
     expect_same();
 }
 
+/* An item that arrives during a long forcing is not part of it. */
+static void no_preblock_passes_an_overdue_item_between_two_forcings(void **state)
+{
+    (void)state;
+    begin();
+    for (int i = 0; i < 3000; i++)
+        send_deposit();
+    run_levels(1 + TIMEOUT + 1);
+    send_direct(command(COMMAND_SEND, 1, 0, 0));
+    twin_level();
+    assert_in_range(guest_state().transfers, 1, 2999);
+    twin.rig.level += 2 * (int32_t)TIMEOUT;
+    twin.time += UINT64_C(2) * TIMEOUT * chain_block_seconds();
+    submit_text("shows the guest a late time");
+    certify_censored();
+    for (int i = 0; i < 10 && guest_state().externals == 0; i++)
+        twin_level();
+    assert_int_equal(guest_state().sent, 1);
+    expect_same();
+    assert_int_equal(guest_state().externals, 2);
+}
+
 /* Takes the body. */
 static void decide(struct blob *body, uint8_t tag, unsigned scope)
 {
@@ -354,6 +376,7 @@ int run_delayed_tests(void)
         STORY(transactions_wait_for_a_long_outbox_and_items_do_not),
         STORY(items_cannot_make_transactions_wait),
         STORY(a_preblock_of_the_future_waits_and_items_do_not),
+        STORY(no_preblock_passes_an_overdue_item_between_two_forcings),
         STORY(the_committee_cannot_change_the_kernel),
         STORY(the_committee_can_choose_dal_but_not_reveal),
         STORY(a_governed_committee_cannot_choose_reveal_again),
