@@ -28,6 +28,7 @@ def refuses_mistakes(world, network):
     account, text = "/evm/accounts/9965507d1a55bcc2695c58ba16fb37d819b0a4dc", evm.SETUP.read_text()
     for start_text, path, value, why in (
             (text, account, evm.word(1), "remove it"), (text, "/evm/config/upgrade-notice", "01", "no such path"),
+            (text.replace("aa" * 20, "12" * 20), "/evm/config/unbacked", "01", "only if /evm/config/ticketer is"),
             (evm.UNBACKED_SETUP, account.replace("d1a", "D1a"), evm.word(1), "in lowercase hex"),
             (evm.UNBACKED_SETUP, account, "021e19e0c9bab2400000", "got 10 bytes, expected 32")):
         (file := network.folder / "wrong.yaml").write_text(

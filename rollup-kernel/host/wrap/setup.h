@@ -16,9 +16,9 @@
 /* A line of the guest's section dsn.setup. */
 struct setup_rule {
     char path[241]; /* # stands for a lowercase hex digit */
-    char need[241]; /* required, optional, or a path that must be set before */
+    char need[241]; /* required, optional, a path that must be set before, or PATH=HEX */
     bool is_number;
-    bool is_set;
+    uint32_t line;        /* of its last set, or 0 */
     uint64_t least, most; /* of the number, or else of the length */
 };
 
@@ -26,7 +26,7 @@ struct setup_rule {
 struct setup_rules {
     struct setup_rule items[SETUP_RULES_MAX];
     size_t count;
-    json_t *seen; /* its keys are the paths that were set */
+    json_t *seen; /* the paths that were set, with their bytes */
 };
 
 struct setup_reader {

@@ -92,8 +92,8 @@ static bool is_allowed(struct setup_rules *rules, const struct setup_rule *rule)
 {
     bool is_exact;
 
-    return rule->need[0] != '/' ||
-           (find(&is_exact, rules, text_view(rule->need))->is_set && is_exact);
+    return rule->need[0] != '/' || strchr(rule->need, '=') != NULL ||
+           (find(&is_exact, rules, text_view(rule->need))->line > 0 && is_exact);
 }
 
 static enum status check_value(const struct setup_rule *rule,
@@ -122,6 +122,7 @@ static enum status check_value(const struct setup_rule *rule,
 }
 
 static enum status judge(struct setup_rules *rules,
+                         uint32_t line,
                          struct bytes path,
                          struct bytes value,
                          struct error_line *problem)
@@ -139,8 +140,10 @@ static enum status judge(struct setup_rules *rules,
                               "remove it; the kernel takes it only after a set of %s", rule->need);
     if (json_object_getn(rules->seen, (const char *)path.data, path.len) != NULL)
         return error_line_set(problem, ERR_MALFORMED, "it is set twice; remove one");
-    CHECK(json_object_setn_new(rules->seen, (const char *)path.data, path.len, json_true()) == 0);
-    rule->is_set = true;
+    json_t *bytes = json_stringn_nocheck((const char *)value.data, value.len);
+
+    CHECK(json_object_setn_new(rules->seen, (const char *)path.data, path.len, bytes) == 0);
+    rule->line = line;
     return check_value(rule, value, problem);
 }
 
@@ -151,9 +154,31 @@ enum status setup_rules_check(struct setup_reader *reader,
 {
     struct error_line problem;
 
-    if (reader->rules.count == 0 || judge(&reader->rules, path, value, &problem) == OK) return OK;
+    if (reader->rules.count == 0 || judge(&reader->rules, line, path, value, &problem) == OK)
+        return OK;
     return error_line_set(reader->error, ERR_MALFORMED, "%s:%u: %.*s: %s", reader->file, line,
                           (int)u64_min(path.len, SHOWN_BYTES), path.data, problem.text);
+}
+
+/* For a NEED of the form PATH=HEX. */
+static enum status check_other_value(const struct setup_reader *reader,
+                                     const struct setup_rule *rule)
+{
+    const char *sign = strchr(rule->need, '=');
+
+    if (rule->line == 0 || sign == NULL) return OK;
+    const size_t path_len = (size_t)(sign - rule->need), digits = strlen(sign + 1);
+    const json_t *other = json_object_getn(reader->rules.seen, rule->need, path_len);
+    uint8_t wanted[sizeof rule->need / 2];
+
+    if (other == NULL || (json_string_length(other) == digits / 2 &&
+                          hex_decode(wanted, digits / 2, sign + 1, digits) &&
+                          memcmp(wanted, json_string_value(other), digits / 2) == 0))
+        return OK;
+    return error_line_set(
+        reader->error, ERR_MALFORMED,
+        "%s:%u: %s: remove it; the kernel takes it only if %.*s is %s, or not set", reader->file,
+        rule->line, rule->path, (int)path_len, rule->need, sign + 1);
 }
 
 enum status setup_rules_finish(const struct setup_reader *reader)
@@ -161,7 +186,8 @@ enum status setup_rules_finish(const struct setup_reader *reader)
     for (size_t i = 0; i < reader->rules.count; i++) {
         const struct setup_rule *rule = &reader->rules.items[i];
 
-        if (!rule->is_set && strcmp(rule->need, "required") == 0)
+        if (check_other_value(reader, rule) != OK) return ERR_MALFORMED;
+        if (rule->line == 0 && strcmp(rule->need, "required") == 0)
             return error_line_set(reader->error, ERR_MALFORMED,
                                   "%s: expected a set of %s, which the kernel needs", reader->file,
                                   rule->path);

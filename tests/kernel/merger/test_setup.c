@@ -362,6 +362,16 @@ static void a_guests_rules_refuse_a_mistake_by_its_line(void **state)
 
     if (read_setup(&setup, good, &error) != OK) fail_msg("%s", error.text);
     free(setup.data);
+    declare("/id number 1 256 optional\n/test bytes 0 1 /id=0100");
+    expect_refusal(":2: /test: remove it", format("%s", LIST LINE("", "/test") LINE("01", "/id")));
+    expect_refusal(":3: /test: remove it",
+                   format("%s", LIST LINE("0001", "/id") LINE("", "/test")));
+    static const char *const allowed[] = {NUMBERED LINE("", "/test"), LIST LINE("", "/test"),
+                                          LIST LINE("01", "/id")};
+    for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++) {
+        if (read_setup(&setup, allowed[i], &error) != OK) fail_msg("%s", error.text);
+        free(setup.data);
+    }
     declare("/id number 1 256 required\n/test text 0 1 optional");
     expect_refusal("cannot be checked: line 2", format("%s", NUMBERED));
     ruling_guest.len = 0;
