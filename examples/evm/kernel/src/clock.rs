@@ -10,7 +10,8 @@ use crate::host::Host;
 pub const PATH: &str = "/evm/clock";
 
 // An L1 level of 6 s has 6.4e10 steps, 1,000 runs and 100 outbox messages. A unit of gas takes at most 230 steps.
-const GAS_PER_MILLISECOND: u64 = 40_000;
+// The wrapper can undo a level and run it again, of which the kernel sees nothing. So gas counts twice.
+const GAS_PER_MILLISECOND: u64 = 20_000;
 const BLOCK_MILLISECONDS: u64 = 12;
 const MESSAGE_MILLISECONDS: u64 = 60;
 

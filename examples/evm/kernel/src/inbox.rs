@@ -40,13 +40,13 @@ pub fn parse<'a>(host: &impl Host, config: &Config, message: &'a [u8]) -> Result
             let seconds = i64::from_be_bytes(*info.first_chunk().ok_or("the level has no time")?);
             Ok(Input::Time(seconds.try_into().unwrap_or(0)))
         }
-        [INTERNAL, TRANSFER, transfer @ ..] => match transfer.strip_suffix(&host.rollup_address()) {
-            Some(transfer) => parse_transfer(config, Reader::new(transfer)),
-            // All rollups share one inbox.
-            None => Ok(Input::Other),
-        },
-        _ => Ok(Input::Other),
+        _ => own_transfer(host, message).map_or(Ok(Input::Other), |bytes| parse_transfer(config, Reader::new(bytes))),
     }
+}
+
+/// All rollups share one inbox.
+pub fn own_transfer<'a>(host: &impl Host, message: &'a [u8]) -> Option<&'a [u8]> {
+    message.strip_prefix(&[INTERNAL, TRANSFER])?.strip_suffix(&host.rollup_address())
 }
 
 fn parse_transfer<'a>(config: &Config, mut transfer: Reader<'a>) -> Result<Input<'a>, &'static str> {
@@ -57,6 +57,8 @@ fn parse_transfer<'a>(config: &Config, mut transfer: Reader<'a>) -> Result<Input
         }
         return match order {
             [] => Ok(Input::CancelUpgrade),
+            // Like every transfer, it lets an upgrade go on.
+            [0] => Ok(Input::Other),
             word if word.len() == 32 => Ok(Input::Settings(Settings::from_word(B256::from_slice(word)))),
             root => {
                 root.try_into().map(Input::Upgrade).map_err(|_| "expected a root of 33 bytes, settings of 32, or none")

@@ -27,6 +27,7 @@ use evm_chain::transaction::{Refusal, Transaction};
 pub use host::Host;
 use host::HostStorage;
 use inbox::Input;
+use upgrade::Moment;
 
 /// An invalid transaction uses no gas, so this limit bounds the work of refusing them.
 const MESSAGES_PER_RUN: usize = 500;
@@ -48,6 +49,9 @@ impl<H: Host> Run<'_, H> {
             if let Err(Refusal(reason)) = self.take(&message) {
                 self.host.debug(&format!("refused: {reason}\n"));
             }
+            if inbox::own_transfer(self.host, &message).is_some() {
+                self.advance_upgrade(Moment::AfterTransfer);
+            }
             count += 1;
             if self.takes_transactions && (self.builder.is_full() || count == MESSAGES_PER_RUN) {
                 if self.host.ask_for_reboot() {
@@ -62,11 +66,17 @@ impl<H: Host> Run<'_, H> {
         }
     }
 
+    fn advance_upgrade(&self, moment: Moment) {
+        if let Err(reason) = upgrade::advance(self.host, self.builder.header().timestamp, moment) {
+            self.host.debug(&format!("refused: {reason}\n"));
+        }
+    }
+
     fn take(&mut self, message: &[u8]) -> Result<(), Refusal> {
         match inbox::parse(self.host, self.config, message).map_err(|reason| Refusal(reason.into()))? {
             Input::Time(seconds) => {
                 self.builder.advance_time(seconds);
-                upgrade::advance(self.host, self.builder.header().timestamp).map_err(Refusal)?;
+                self.advance_upgrade(Moment::StartOfLevel);
             }
             Input::Deposit { receiver, mutez, signer_tag } => {
                 self.builder.deposit(self.deposit_count, receiver, mutez)?;

@@ -198,7 +198,7 @@ fn only_the_admin_upgrades_and_only_after_the_notice() {
             machine.level(*seconds, [message.to_vec()]);
         }
         for seconds in levels {
-            machine.level(*seconds, []);
+            machine.level(*seconds, [order(ADMIN, &[0])]);
         }
         machine.installed.get().map(|root| root[0])
     };
@@ -217,6 +217,24 @@ fn only_the_admin_upgrades_and_only_after_the_notice() {
     assert_eq!(installed_after(&[(0, first), (READ, second)], &[2 * READ, READ + DUE]), Some(8));
     // A message that has waited on L1 has an old time.
     assert_eq!(installed_after(&[(100, tick), (5, first)], &[99 + READ, 99 + DUE]), None);
+}
+
+#[test]
+fn only_a_transfer_to_this_rollup_begins_the_last_wait_and_installs() {
+    const DAY: i64 = 24 * 3600;
+    const READ: i64 = NOTICE_SECONDS as i64 + 4 * DAY;
+    let installs = |first: &Vec<u8>, second: &Vec<u8>| {
+        let machine = Machine::new();
+        machine.level(0, [order(ADMIN, &[7; 33])]);
+        machine.level(READ, [first.clone()]);
+        machine.level(READ + 30 * DAY, [second.clone()]);
+        machine.installed.get().is_some()
+    };
+    let own = &deposit("aa", ROLLUP);
+    assert!(installs(own, own) && installs(&order(0xaa, b"junk"), &order(ADMIN, &[0])));
+    for other in [&external([TICK]), &deposit("aa", [0; 20]), &external(own), &order(ADMIN, b"")] {
+        assert!(!installs(other, own) && !installs(own, other));
+    }
 }
 
 #[test]

@@ -1,10 +1,13 @@
 //! Installs the kernel that the admin has announced, once users have had a notice and L1 has paid their exits.
 //!
 //! **Invariant: an exit that is forced during the notice has left the queue, and L1 has let its message expire, before
-//! the new kernel starts. The notice was whole, and ended less than `LAPSE_SECONDS` ago.**
+//! the new kernel starts. The notice was whole, and ended less than `LAPSE_SECONDS + COMMITTEE_SECONDS` ago.**
 //!
 //! The kernel knows its queue, so it waits for that. It cannot see L1 cement or execute a message, so it waits for the
 //! time after which L1 no longer would. Each period begins at `clock::latest`, and ends by the level's time.
+//!
+//! A level's time proves that it is at least so late. But a committee can give transactions any earlier date, so only a
+//! transfer from L1 proves that it is not much later. So each period begins at a transfer, and so does the kernel.
 
 use crate::host::Host;
 use crate::{clock, outbox};
@@ -17,7 +20,7 @@ const EXITS_PATH: &str = "/evm/upgrade_exits";
 const DAY: u64 = 24 * 3600;
 
 /// A committee can keep a message of L1 from the kernel for twice the bridge's timeout, which is at most 42 hours. It
-/// can hold the time back for as long, or set it an hour ahead.
+/// can also set the time an hour ahead.
 const COMMITTEE_SECONDS: u64 = 4 * DAY;
 
 /// L1 cements an outbox message after 14 days, and executes it for 10.5 more.
@@ -32,6 +35,7 @@ struct Periods {
     reading: u64,
     /// From the last awaited message until the installation.
     paying: u64,
+    needs_transfer: bool,
 }
 
 /// A notice below a day is for tests, in which nobody waits for a committee or for L1.
@@ -39,7 +43,7 @@ fn periods(host: &impl Host) -> Result<Periods, String> {
     let notice = number("upgrade_notice", host.read("/evm/config/upgrade_notice"))?.unwrap_or(NOTICE_SECONDS);
     let (reading, paying) =
         if notice < DAY { (0, notice) } else { (COMMITTEE_SECONDS, COMMITTEE_SECONDS + MESSAGE_SECONDS) };
-    Ok(Periods { notice, reading, paying })
+    Ok(Periods { notice, reading, paying, needs_transfer: notice >= DAY })
 }
 
 /// It replaces an earlier announcement, and begins a whole notice.
@@ -66,12 +70,18 @@ fn remembered(host: &impl Host, offset: usize, first_value: impl FnOnce() -> u64
     value
 }
 
-/// Call it at the start of each level, with that level's time.
-pub fn advance(host: &impl Host, now: u64) -> Result<(), String> {
+#[derive(PartialEq)]
+pub enum Moment {
+    StartOfLevel,
+    AfterTransfer,
+}
+
+/// Call it at each such moment, with the level's time.
+pub fn advance(host: &impl Host, now: u64, moment: Moment) -> Result<(), String> {
     let Some(announced) = host.read(UPGRADE_PATH) else { return Ok(()) };
     let (root, end) = announced.split_first_chunk().ok_or("the announcement is too short")?;
     let end = u64::from_be_bytes(end.try_into().map_err(|_| "the announcement has no time")?);
-    let Periods { reading, paying, .. } = periods(host)?;
+    let Periods { reading, paying, needs_transfer, .. } = periods(host)?;
     if now < end.saturating_add(reading) {
         return Ok(());
     }
@@ -82,7 +92,10 @@ pub fn advance(host: &impl Host, now: u64) -> Result<(), String> {
     }
     // Later withdrawals cannot prolong the wait.
     let queue = outbox::read_queue(host);
-    if queue.first < remembered(host, 0, || queue.end) || now < remembered(host, 8, || latest + paying) {
+    if queue.first < remembered(host, 0, || queue.end) || (needs_transfer && moment != Moment::AfterTransfer) {
+        return Ok(());
+    }
+    if now < remembered(host, 8, || latest + paying) {
         return Ok(());
     }
     // An installation that stops the run must not stop every later one.

@@ -1,4 +1,5 @@
 //! The invariant of `upgrade.rs`: DSN's table of cases, and a seeded admin that fills every queue and backlog.
+//! Its committee gives transactions old dates, and orders L1's messages late.
 
 use super::*;
 use crate::outbox::read_queue;
@@ -6,13 +7,15 @@ use evm_chain::storage::UPGRADE_PATH;
 use evm_chain::withdrawal;
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/kernel/upgrades/exit_cases.txt");
-const SEEDS: u64 = 16;
+const SEEDS: u64 = 24;
 
 const DAY: u64 = 24 * 3600;
 const LEVEL_SECONDS: u64 = 6;
 const CEMENTED: u64 = 14 * DAY;
 const EXPIRED: u64 = 352_800 * LEVEL_SECONDS;
-const RECENT: u64 = 42 * DAY;
+const RECENT: u64 = 46 * DAY;
+/// Twice the longest timeout of the bridge. L1 then forces its message.
+const LATEST_ITEM: u64 = 84 * 3600;
 
 const ANNOUNCER: Signer = Signer(9);
 /// Passes its calldata to the withdrawal address as often as its value allows, each time with 1 tez and 1 mutez.
@@ -37,6 +40,8 @@ struct World {
     cemented: u64,
     expired: u64,
     now: u64,
+    /// The time of the kernel's last level, which never falls.
+    date: u64,
     /// When the rollup has done all its work so far, in milliseconds.
     busy_until: u64,
     /// The last announcement's time on L1, and the real time at which the kernel showed it.
@@ -56,7 +61,7 @@ impl World {
         let flooder = Account { code_hash: Some(keccak256(&code)), ..Account::default() };
         machine.write(&Key::Code(keccak256(&code)).path(), 0, &code);
         machine.write(&Key::Account(FLOODER).path(), 0, &flooder.to_value());
-        for signer in [1, 2, 3, 4, ANNOUNCER.0].map(Signer) {
+        for signer in [1, 2, 3, 4, 5, ANNOUNCER.0].map(Signer) {
             machine.write(&Key::Account(signer.address()).path(), 0, &[1]);
         }
         short_notice.inspect(|notice| machine.write("/evm/config/upgrade_notice", 0, &notice.to_be_bytes()));
@@ -66,6 +71,7 @@ impl World {
             cemented: short_notice.unwrap_or(CEMENTED),
             expired: short_notice.unwrap_or(EXPIRED),
             now: 1_800_000_000,
+            date: 0,
             busy_until: 0,
             announced_at: 0,
             shown_at: 0,
@@ -87,22 +93,28 @@ impl World {
         exit.sent_at.is_some_and(|sent_at| sent_at + wait <= self.real_time())
     }
 
-    /// One level of the kernel, at L1's present time. The announced kernel pays nobody.
     fn level(&mut self, messages: impl IntoIterator<Item = Vec<u8>>) {
+        self.dated_level(self.now, messages);
+    }
+
+    /// One level of the kernel, which runs now. The announced kernel pays nobody.
+    fn dated_level(&mut self, date: u64, messages: impl IntoIterator<Item = Vec<u8>>) {
         if self.is_installed {
             return;
         }
         let before = self.machine.head().header.number;
         self.machine.reboots_left.set(1000);
-        let outbox = self.machine.level(self.now as i64, messages);
+        self.date = self.date.max(date);
+        let outbox = self.machine.level(self.date as i64, messages);
         if self.machine.installed.get().is_some() {
             self.is_installed = true;
             return self.check_installation();
         }
         // The rates of the wrapper's limits. Only forced transactions compute, and they pay no gas for L1.
+        // The wrapper undoes each of them once.
         let blocks = (before + 1..=self.machine.head().header.number).map(|number| self.machine.block(number));
         let gas: u64 = blocks.map(|block| block.header.gas_used).sum();
-        let work = gas * 230 * 6000 / 64_000_000_000 + outbox.len() as u64 * 6000 / 100;
+        let work = 2 * gas * 230 * 6000 / 64_000_000_000 + outbox.len() as u64 * 6000 / 100;
         self.busy_until = self.busy_until.max(1000 * self.now) + work;
         let sent_at = self.real_time();
         for exit in self.exits.values_mut().filter(|exit| outbox.contains(&exit.message)) {
@@ -117,7 +129,7 @@ impl World {
     fn check_installation(&self) {
         let (end, now, place) = (self.shown_at + self.notice, self.real_time(), &self.place);
         assert!(end <= now, "{place}: the notice was not whole");
-        assert!(now < end + RECENT + DAY, "{place}: the notice was not recent");
+        assert!(now < end + RECENT, "{place}: the notice was not recent");
         for (&user, exit) in self.exits.iter().filter(|(_, exit)| exit.forced_at < end) {
             let has_expired = exit.sent_at.is_some_and(|sent_at| sent_at + self.expired <= now);
             assert!(has_expired, "{place}: the new kernel can take the exit of user {user}");
@@ -181,7 +193,24 @@ impl World {
         }
     }
 
-    /// Ticks move the queue. Otherwise the time passes in these steps.
+    /// A transfer that L1 has had for so long.
+    fn nudge(&mut self, age: u64) {
+        self.dated_level(self.now - age, [order(ADMIN, &[0])]);
+    }
+
+    /// Nothing reaches the kernel until `real`. Then ticks with old dates come at once, as far as a transfer that has
+    /// waited for as long as it can.
+    fn hold_back(&mut self, real: u64) {
+        self.now = self.now.max(real);
+        while !self.is_installed && self.date < self.now - LATEST_ITEM {
+            let queue = read_queue(&self.machine);
+            let step = if queue.first < queue.end { 10 } else { DAY };
+            self.dated_level((self.date + step).min(self.now - LATEST_ITEM), [external([TICK])]);
+        }
+        self.nudge(LATEST_ITEM);
+    }
+
+    /// Ticks move the queue, and transfers the upgrade. Otherwise the time passes in these steps.
     fn settle(&mut self, step: u64) {
         let end = self.now + 200 * DAY;
         while !self.is_installed && self.now < end {
@@ -190,6 +219,7 @@ impl World {
             }
             let queue = read_queue(&self.machine);
             self.pass(if queue.first < queue.end { step.min(LEVEL_SECONDS) } else { step }, 1);
+            self.nudge(0);
         }
     }
 
@@ -257,11 +287,24 @@ fn no_queue_or_backlog_lets_a_kernel_come_before_an_exit_or_a_notice() {
             }
             world.exit(user);
         }
-        // The admin lets the time pass, and asks for as few levels as it likes.
-        for _ in 0..below(6) {
-            world.pass(step * below(30), 1);
+        let end = world.shown_at + world.notice;
+        if !is_short && world.now < end && below(4) > 0 {
+            // The last exit is on L1 in time, but the kernel gets it late and behind a flood.
+            let forced_at = end - 1;
+            world.pass(forced_at + below(LATEST_ITEM) - world.now, 1);
+            world.flood(300);
+            world.exit(5);
+            world.exits.get_mut(&5).unwrap().forced_at = forced_at;
+            let days = if below(2) == 0 { 8 + below(5) } else { below(100) };
+            world.hold_back(end + days * DAY);
+        } else {
+            // The admin lets the time pass, and asks for as few levels as it likes.
+            for _ in 0..below(6) {
+                world.pass(step * below(30), 1);
+                world.nudge(0);
+            }
+            world.pass(step * 365 * below(2), 1);
         }
-        world.pass(step * 365 * below(2), 1);
         world.settle(step);
         assert!(world.is_installed, "seed {seed}: the upgrade is blocked");
     }
