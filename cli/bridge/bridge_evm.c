@@ -20,6 +20,7 @@
 #define FEE_WEI        1000000000000000000u
 #define MICHELINE_UNIT 0x0b03u
 #define VERSION_3_PATH "/evm/version_3_from"
+#define VERSION_4_PATH "/evm/version_4_from"
 #define PAUSE_US       200000u
 
 /* The kernel's default notice, and how much of it a committee can keep a message from the kernel. */
@@ -167,6 +168,21 @@ static void check_upgrade(struct session *session)
     bridge_refuse_pending(session, &line, left <= COMMITTEE_SECONDS);
 }
 
+static bool names_version_4(struct bytes wasm)
+{
+    return memmem(wasm.data, wasm.len, VERSION_4_PATH, strlen(VERSION_4_PATH)) != NULL;
+}
+
+/* Version 4 makes block 1 only if the setup has written no balance. */
+static bool begins_with_version_4(struct session *session)
+{
+    uint8_t first[sizeof(uint64_t)];
+    const bool has_block = read_guest(session, first, sizeof first, "head", "/evm/head");
+
+    return read_guest(session, first, sizeof first, "head", VERSION_4_PATH) ? number_at(first) == 1
+                                                                            : !has_block;
+}
+
 static bool sets_only_config(struct bytes wasm)
 {
     return wrap_setup_stays_below(wasm, "/evm/config");
@@ -194,12 +210,23 @@ static void check_setup(struct session *session)
 {
     const struct server node = session_node(&session->settings);
     struct error_line line = {""};
-    bool is_plain = false;
+    bool is_plain = false, waits_for_exits = false;
     uint8_t mark;
 
     if (session->status != OK || session_is_local(session)) return;
     session->status = ask_kernel(&is_plain, sets_only_config, &node, "head", &session->error);
-    if (!is_plain || read_guest(session, &mark, sizeof mark, "head", "/evm/config/unbacked"))
+    if (session->status == OK)
+        session->status =
+            ask_kernel(&waits_for_exits, names_version_4, &node, "head", &session->error);
+    if (!waits_for_exits)
+        (void)error_line_set(&line, OK,
+                             "the rollup's kernel is older than version 4, so the admin's next "
+                             "kernel may come before your exit");
+    else if (!begins_with_version_4(session))
+        (void)error_line_set(&line, OK,
+                             "the chain began before version 4, so it can have first balances that "
+                             "no deposit backs, whose owners could withdraw yours");
+    else if (!is_plain || read_guest(session, &mark, sizeof mark, "head", "/evm/config/unbacked"))
         (void)error_line_set(&line, OK,
                              "the rollup's setup can have made balances that no deposit backs, "
                              "whose owners could withdraw yours");
@@ -414,6 +441,20 @@ static void force_paid(struct session *session, struct bytes tagged)
     await_outcome(session, &forced, earlier.block + 1);
 }
 
+/* The kernel records no outcome of an ordinary transaction. */
+static void force_unpaid(struct session *session, struct bytes data)
+{
+    bridge_guest_send(session, data);
+    if (session->status != OK) return;
+    session->is_sent = true;
+    session->status = error_line_set(
+        &session->error, ERR_IO,
+        "its outcome is unknown: %s, so the transaction runs only if it offers the fees of that "
+        "moment; ask a gateway for its receipt",
+        data.len < BRIDGE_DIRECT_BYTES_MAX ? "this kernel has no fixed fee for forcing"
+                                           : "DATA is one byte too long for the fixed fee");
+}
+
 void bridge_evm_force(struct session *session, const char *const *arguments)
 {
     uint8_t tagged[1 + BRIDGE_DIRECT_BYTES_MAX] = {FORCED_TAG};
@@ -425,12 +466,7 @@ void bridge_evm_force(struct session *session, const char *const *arguments)
     } else if (data.len < BRIDGE_DIRECT_BYTES_MAX && takes_forced(session)) {
         force_paid(session, (struct bytes){tagged, 1 + data.len});
     } else if (session->status == OK) {
-        fprintf(stderr,
-                "dsn bridge: warning: %s, so the transaction runs only if it offers the fees of "
-                "that moment\n",
-                data.len < BRIDGE_DIRECT_BYTES_MAX ? "this kernel has no fixed fee for forcing"
-                                                   : "DATA is one byte too long for the fixed fee");
-        bridge_guest_send(session, data);
+        force_unpaid(session, data);
     }
 }
 

@@ -74,6 +74,7 @@ def forced(user: User) -> None:
                      (user.exit(2, 1, "nobody"), "reverted: the receiver is not a tz address")):
         check(why in user.bridge("force", raw, code=1), f"force lacks the reason {why}")
         check(why in user.bridge("outcome", user.project.digest(raw), code=1), f"outcome lacks the reason {why}")
+    check("outcome is unknown" in user.bridge("force", "02" * 4073, code=3), "force trusts an unpaid transaction")
     early, missing = user.exit(4, 4), user.exit(3, 1)
     user.bridge("force", early, code=1)
     for raw in missing, early:

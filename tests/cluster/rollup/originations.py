@@ -135,9 +135,10 @@ def evm_deposits(tools, l1, cases):
     check(json.dumps(translated) == json.dumps(known["script"]["code"]), "the translation differs from Octez'")
     l1.cases[BRIDGE] = known | {"script": {"code": code_of((ROOT / "examples/evm/bridge.tz").read_text())}}
     node = JsonServer(lambda path: values.get(path.partition("key=")[2]) if "/durable/" in path else ROLLUP)
-    (guest := tools.folder / "guest.wasm").write_bytes(EMPTY_KERNEL)
+    guest = tools.folder / "guest.wasm"
 
-    def start(contract=BRIDGE, **setup):
+    def start(contract=BRIDGE, version=4, stored=(), **setup):
+        guest.write_bytes(EMPTY_KERNEL + b"\x0b\x19\1\0\x41\0\x0b\x13/evm/version_%d_from" % version)  # its data
         paths = {"/evm/" + name.replace("__", "/"): value for name, value in setup.items()}
         paths["/evm/config/ticketer"] = unbase58(contract).hex()
         sets = [{"set": {"value": value, "to": path}} for path, value in paths.items()]
@@ -146,6 +147,7 @@ def evm_deposits(tools, l1, cases):
         cluster.run(cluster.tool("dsn"), "kernel", "wrap", guest, "--setup", file, "--no-pace", "-o", wrapped)
         values.clear()
         values.update(paths | {"/kernel/boot.wasm": wrapped.read_bytes().hex(), "/dsn/wrapper": PROGRESS.hex()})
+        values.update(stored)
 
     def deposit(*flags, code=0):
         said = cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", node.url, "--rollup", ROLLUP,
@@ -156,10 +158,17 @@ def evm_deposits(tools, l1, cases):
 
     start(config__upgrade_notice=f"{11 * 86400:06x}")
     check(deposit() == "", "an honest rollup gets a warning")
+    block = {"/evm/head": "c0"}
+    values.update(block | {"/evm/version_4_from": f"{1:016x}"})
+    check(deposit() == "", "an honest rollup with blocks gets a warning")
     del values["/kernel/boot.wasm"]
     deposit("--allow-foreign-setup", code=2)
     flags = {"--allow-foreign-bridge", "--allow-foreign-setup"}
     for flag, why, setup in (("--allow-foreign-bridge", "foreign code", {"contract": known["address"]}),
+                             ("--allow-foreign-setup", "older than version 4", {"version": 3}),
+                             ("--allow-foreign-setup", "began before", {"stored": block}),
+                             ("--allow-foreign-setup", "began before",
+                              {"stored": block | {"/evm/version_4_from": f"{2:016x}"}}),
                              ("--allow-foreign-setup", "no deposit backs", {"head": "00"}),
                              ("--allow-foreign-setup", "no deposit backs", {"configs__a": "00"}),
                              ("--allow-foreign-setup", "no deposit backs", {"config__unbacked": "01"}),
