@@ -152,6 +152,16 @@ static enum status await_deposit(const struct running *running,
     return OK;
 }
 
+/* An earlier start has made the keys, and their deposits may be among the outcomes that the sequencer lacks. */
+static bool may_be_funded(const struct running *running, const json_t *rollup)
+{
+    char path[WORKSPACE_PATH_BYTES_MAX + 32];
+
+    (void)snprintf(path, sizeof path, "%s/alice.key", running->workspace->path);
+    return json_integer_value(json_object_get(rollup, "complete_from")) > 1 &&
+           access(path, F_OK) == 0 && !accounts_has_alice(running);
+}
+
 enum status accounts_fund(const struct running *running,
                           const json_t *rollup,
                           struct error_line *error)
@@ -161,6 +171,10 @@ enum status accounts_fund(const struct running *running,
     enum status status = OK;
     size_t count = 0;
 
+    if (may_be_funded(running, rollup)) {
+        log_info("dev: --funded: the accounts of an earlier start get no second deposit");
+        return OK;
+    }
     for (size_t i = 0; status == OK && i < KNOWN; i++)
         if (takes(rollup, known[i].scheme))
             status = make_account(&accounts[count++], &known[i], running->workspace->path, error);
