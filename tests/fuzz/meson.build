@@ -111,10 +111,11 @@ fuzz_changes = {
 }
 
 fuzz_lib = static_library('fuzz_lib', 'fuzz.c', include_directories: root)
+fuzz_replay = static_library('fuzz_replay', 'replay_main.c', include_directories: root)
 foreach name, dependencies : fuzz_drivers
   sources = ['fuzz_' + name + '.c', fuzz_sources.get(name, [])]
   test('fuzz_' + name,
-    executable('fuzz_' + name + '_replay', sources, 'replay_main.c', link_with: fuzz_lib,
+    executable('fuzz_' + name + '_replay', sources, link_whole: fuzz_replay, link_with: fuzz_lib,
       link_args: fuzz_link_args.get(name, []), include_directories: root, dependencies: [dependencies, fast_link]),
     args: [meson.current_source_dir() / 'corpus' / name, fuzz_changes.get(name, 2000).to_string()],
     suite: ['fuzz', 'quick', 'sanitize'], timeout: 120)
