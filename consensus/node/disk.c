@@ -31,22 +31,16 @@
 #define IDLE_TURNS         4u
 #define IDLE_TURNS_IF_FULL 48u
 
-static bool measure_volume(struct space_volume *ret, const char *directory)
-{
-    struct statvfs found;
-
-    if (statvfs(directory, &found) != 0 || found.f_blocks == 0) return false;
-    ret->used_bytes = (uint64_t)(found.f_blocks - found.f_bfree) * found.f_frsize;
-    ret->free_bytes = (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
-    return true;
-}
+/* A new store's meta is larger than its batches, which soon overtake it. */
+#define BATCHES_LEAD_BYTES (64u * MIB)
 
 /* UINT64_MAX: unknown, as before the directory exists. */
 static uint64_t free_bytes(const char *directory)
 {
-    struct space_volume volume;
+    struct statvfs found;
 
-    return measure_volume(&volume, directory) ? volume.free_bytes : UINT64_MAX;
+    if (statvfs(directory, &found) != 0 || found.f_blocks == 0) return UINT64_MAX;
+    return (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
 }
 
 /* The data directory, and the folders that may be volumes of their own. */
@@ -70,17 +64,11 @@ uint64_t disk_free_bytes(const char *directory)
     return free_bytes(disk_fullest((char[PATH_MAX]){0}, directory));
 }
 
-static uint64_t growth_bytes(const char *directory, uint64_t history_bytes)
+/* The volume that has most of the history. Its folder may have gone with the first epoch's store. */
+static const char *main_volume(char ret[PATH_MAX], const struct runtime *runtime)
 {
-    struct space_volume measured[VOLUMES];
-    char path[PATH_MAX];
-    size_t count = 0;
-
-    for (size_t i = 0; i < VOLUMES; i++) {
-        snprintf(path, sizeof path, "%s/%s", directory, volumes[i]);
-        if (measure_volume(&measured[count], path)) count++;
-    }
-    return space_growth(measured, count, history_bytes);
+    snprintf(ret, PATH_MAX, "%s/%s", runtime->options.data_directory, runtime->main_folder);
+    return access(ret, F_OK) == 0 ? ret : runtime->options.data_directory;
 }
 
 static uint64_t counted_bytes;
@@ -99,30 +87,50 @@ static bool is_of_history(const char *name)
            strcmp(name, "history") == 0 || strncmp(name, "epoch-", strlen("epoch-")) == 0;
 }
 
-uint64_t disk_stored_bytes(const char *directory)
+/* Returns the sum. `ret` is in the order of `volumes`. */
+static uint64_t count_stored(uint64_t ret[VOLUMES], const char *directory)
 {
     DIR *entries = opendir(directory);
     char path[PATH_MAX];
+    uint64_t sum = 0;
 
-    counted_bytes = 0;
     for (const struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
+        size_t i = VOLUMES - 1;
+
+        if (!is_of_history(entry->d_name)) continue;
+        while (i > 0 && strcmp(entry->d_name, volumes[i]) != 0)
+            i--;
         /* The folder may be a link. */
         (void)snprintf(path, sizeof path, "%s/%s/.", directory, entry->d_name);
-        if (is_of_history(entry->d_name)) (void)nftw(path, count_file, 16, FTW_PHYS | FTW_DEPTH);
+        counted_bytes = 0;
+        (void)nftw(path, count_file, 16, FTW_PHYS | FTW_DEPTH);
+        ret[i] += counted_bytes;
+        sum += counted_bytes;
     }
     if (entries != NULL) (void)closedir(entries);
-    return counted_bytes;
+    return sum;
 }
 
-uint64_t disk_room_bytes(const char *directory)
+uint64_t disk_stored_bytes(const char *directory)
 {
-    const uint64_t stored = disk_stored_bytes(directory);
-    uint64_t bytes = growth_bytes(directory, stored);
-    char path[PATH_MAX];
+    return count_stored((uint64_t[VOLUMES]){0}, directory);
+}
 
+void disk_survey(struct runtime *runtime)
+{
+    const char *directory = runtime->options.data_directory;
+    uint64_t stored[VOLUMES] = {0, BATCHES_LEAD_BYTES, 0};
+    const uint64_t sum = count_stored(stored, directory);
+    char path[PATH_MAX];
+    size_t most = 0;
+
+    for (size_t i = 1; i < VOLUMES; i++)
+        if (stored[i] > stored[most]) most = i;
+    runtime->main_folder = volumes[most];
+    uint64_t bytes = free_bytes(main_volume(path, runtime));
     snprintf(path, sizeof path, "%s", directory);
     if (access(directory, F_OK) != 0) bytes = free_bytes(dirname(path)); /* before --init */
-    return bytes == UINT64_MAX ? 0 : u64_max(bytes + stored, 1);
+    runtime->room_bytes = bytes == UINT64_MAX ? 0 : u64_max(bytes + sum, 1);
 }
 
 uint64_t disk_segment_bytes(const struct node_options *options, uint64_t room_bytes)
@@ -165,14 +173,28 @@ bool disk_release_reserve(const char *directory)
     return true;
 }
 
+static bool are_apart(const char *one, const char *other)
+{
+    struct stat first, second;
+
+    return stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_dev != second.st_dev;
+}
+
 /* If the file system does not answer, the last measurement stands. */
 static void measure(struct node_history *history, uint64_t taken_bytes, uint64_t wanted_bytes)
 {
-    const uint64_t used = retention_used_bytes(history);
-    const uint64_t bytes = growth_bytes(history->runtime->options.data_directory, used);
+    const char *volume = main_volume((char[PATH_MAX]){0}, history->runtime);
+    const uint64_t bytes = free_bytes(volume);
+    char other[PATH_MAX];
 
-    if (bytes != UINT64_MAX)
-        space_update(&history->space, used, u64_minus(bytes, taken_bytes), wanted_bytes);
+    if (bytes == UINT64_MAX) return;
+    space_update(&history->space, retention_used_bytes(history), u64_minus(bytes, taken_bytes),
+                 wanted_bytes);
+    for (size_t i = 0; i < VOLUMES; i++) {
+        snprintf(other, sizeof other, "%s/%s", history->runtime->options.data_directory,
+                 volumes[i]);
+        if (are_apart(volume, other)) space_note_other(&history->space, free_bytes(other));
+    }
 }
 
 enum status disk_open(struct node_history *history, char *ret_error)
@@ -198,7 +220,7 @@ void disk_turn(struct node_history *history, uint64_t wanted_bytes)
     if (space->level >= SPACE_LOW && !was_low)
         log_warn("retention: only %" PRIu64
                  " MiB are free in %s, so this member refuses submissions",
-                 space->free_bytes / MIB, directory);
+                 space->free_bytes / MIB, disk_fullest((char[PATH_MAX]){0}, directory));
     if (space->level == SPACE_GONE)
         runtime_stop(history->runtime, ERR_IO,
                      "the disk is nearly full; the next start prunes what no rollup needs");
@@ -266,7 +288,7 @@ enum status disk_make_room(struct node_history *history, const struct holds *hol
     measure(history, 0, 0);
     if (has_reserve && history->space.level < SPACE_GONE && !runtime->stopping) return OK;
     snprintf(ret_error, NODE_ERROR_BYTES,
-             "%s: the disk is full, and retention frees too little; add space, or %s", directory,
-             other_remedy(history));
+             "%s: the disk is full, and retention frees too little; add space, or %s",
+             disk_fullest(path, directory), other_remedy(history));
     return ERR_IO;
 }

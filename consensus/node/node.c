@@ -238,7 +238,7 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->runtime.options = *options;
     node->runtime.network = options->network;
     node->runtime.started_us = clock_now_us();
-    node->runtime.room_bytes = disk_room_bytes(options->data_directory);
+    disk_survey(&node->runtime);
     node->runtime.segment_bytes = disk_segment_bytes(options, node->runtime.room_bytes);
     node->runtime.base = open_base();
     node->board = snapshot_board_new();

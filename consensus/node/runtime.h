@@ -18,7 +18,9 @@ struct runtime {
     struct event *succession; /* activated by runtime_wake */
     struct event *publishing; /* the timer of the next status snapshot */
     uint64_t started_us;
-    uint64_t room_bytes;    /* disk_room_bytes at the start */
+    const char
+        *main_folder; /* of the data directory: its volume had most of the history at the start */
+    uint64_t room_bytes;    /* from disk_survey */
     uint64_t segment_bytes; /* of the batch logs */
 
     bool stopping;

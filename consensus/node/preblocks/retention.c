@@ -73,7 +73,7 @@ static bool has_too_many_bytes(const struct node_history *history,
     const uint64_t limit = limit_bytes(history);
     const uint32_t count = epochs_last_namespace(history->stores.epochs) + 1u;
 
-    if (history->space.level >= SPACE_SHORT) return true;
+    if (history->space.is_short) return true;
     return limit > 0 && usage->total > limit && (count == 1 || usage->of[ns] > limit / count);
 }
 
@@ -284,7 +284,7 @@ bool retention_may_skip(const struct node_history *history, const struct epoch *
     struct core_status status;
 
     if (migrator_holds_history(history->migrator)) return false;
-    if (history->space.level >= SPACE_SHORT) return true;
+    if (history->space.is_short) return true;
     if (!retention_has_limit(&history->runtime->options)) return false;
     core_get_status(epoch->core, &status);
     if (status.checkpoint == 0 && epoch == history->stores.epochs->oldest) return true;
@@ -297,7 +297,7 @@ bool retention_may_skip(const struct node_history *history, const struct epoch *
 uint64_t retention_first_to_fetch(const struct node_history *history, namespace_t ns)
 {
     if (migrator_holds_history(history->migrator)) return 0;
-    if (history->space.level >= SPACE_SHORT) return UINT64_MAX;
+    if (history->space.is_short) return UINT64_MAX;
     const struct usage usage = find_usage(history);
     const uint64_t first =
         has_too_many_bytes(history, &usage, ns) ? UINT64_MAX : mark_by_count(history, ns);

@@ -7,24 +7,8 @@
 #define TURNS_TO_FALL 1000u
 
 /* A store may write so much at once, however little it holds. */
-#define BURST_BYTES (24u << 20)
-
-uint64_t space_growth(const struct space_volume *volumes, size_t count, uint64_t history_bytes)
-{
-    uint64_t least = UINT64_MAX, most_used = 0;
-
-    for (size_t i = 0; i < count; i++)
-        most_used = u64_max(most_used, volumes[i].used_bytes);
-    for (size_t i = 0; i < count; i++) {
-        const uint64_t free_bytes = volumes[i].free_bytes;
-        const uint64_t parts =
-            u64_min(history_bytes, most_used) / u64_max(volumes[i].used_bytes, BURST_BYTES);
-
-        least =
-            u64_min(least, free_bytes + u64_minus(free_bytes, BURST_BYTES) * u64_minus(parts, 1));
-    }
-    return least;
-}
+#define BURST_BYTES   (24u << 20)
+#define BURSTS_IF_LOW 4u
 
 static uint64_t margin_bytes(uint64_t room)
 {
@@ -50,7 +34,18 @@ void space_update(struct space *space,
     const uint64_t limit = u64_max(u64_minus(room, u64_max(margin, wanted_bytes)), lowest);
 
     *space = (struct space){.level = level,
+                            .is_short = level >= SPACE_SHORT,
                             .limit_bytes = u64_max(limit, 1),
                             .free_bytes = free_bytes,
                             .open_bytes = u64_minus(free_bytes, margin / 2)};
+}
+
+void space_note_other(struct space *space, uint64_t free_bytes)
+{
+    const enum space_level level = free_bytes < BURST_BYTES ? SPACE_GONE : SPACE_LOW;
+
+    if (free_bytes >= BURSTS_IF_LOW * BURST_BYTES || level < space->level) return;
+    space->level = level;
+    space->free_bytes = u64_min(space->free_bytes, free_bytes);
+    space->open_bytes = 0;
 }

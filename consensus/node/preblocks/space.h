@@ -17,25 +17,20 @@ enum space_level {
 
 /* Begins zero-filled, which is no limit. */
 struct space {
-    enum space_level level;
-    uint64_t limit_bytes; /* of the history */
+    enum space_level level; /* of the worst volume */
+    bool is_short;          /* the main volume is at least at SPACE_SHORT */
+    uint64_t limit_bytes;   /* of the history */
     uint64_t free_bytes;
     uint64_t open_bytes; /* that may still be written before SPACE_LOW */
 };
-
-struct space_volume {
-    uint64_t used_bytes; /* by any program */
-    uint64_t free_bytes;
-};
-
-/* The free space of a history that lies on several volumes: how much it can grow until one is full. A volume that holds a tenth of it
- * gets a tenth of the growth. UINT64_MAX without a volume. */
-uint64_t space_growth(const struct space_volume *volumes, size_t count, uint64_t history_bytes);
 
 /* Once a second. `wanted_bytes` should be free even if the usual margin is less. */
 void space_update(struct space *space,
                   uint64_t history_bytes,
                   uint64_t free_bytes,
                   uint64_t wanted_bytes);
+
+/* After that, for each further volume of the node. It causes no pruning, which may free nothing there. */
+void space_note_other(struct space *space, uint64_t free_bytes);
 
 #endif

@@ -65,18 +65,21 @@ static void history_makes_room_for_what_is_wanted(void **state)
     assert_int_equal(space.limit_bytes, 70 * GB);
 }
 
-static void a_volume_counts_by_its_part_of_the_history(void **state)
+static void a_further_volume_stops_the_node_and_costs_no_history(void **state)
 {
-    struct space_volume volumes[] = {{100 * GB, 500 * GB}, {1 * GB, 9 * GB}};
+    const uint64_t free_bytes[] = {101 * MB, 100 * MB, 26 * MB, 25 * MB};
+    const enum space_level levels[] = {SPACE_ENOUGH, SPACE_LOW, SPACE_LOW, SPACE_GONE};
+    struct space space = {0};
 
     (void)state;
-    assert_int_equal(space_growth(volumes, 1, 300 * GB), 500 * GB); /* it compresses */
-    assert_int_equal(space_growth(volumes, 2, 101 * GB), 500 * GB);
-    volumes[1].free_bytes = 1 * GB;
-    assert_in_range(space_growth(volumes, 2, 101 * GB), 95 * GB, 100 * GB);
-    volumes[1].free_bytes = 10 * MB;
-    assert_int_equal(space_growth(volumes, 2, 101 * GB), 10 * MB);
-    assert_int_equal(space_growth(volumes, 0, 101 * GB), UINT64_MAX);
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        space_update(&space, 100 * GB, 900 * GB, 0);
+        space_note_other(&space, free_bytes[i]);
+        assert_int_equal(space.level, levels[i]);
+        assert_int_equal(space.limit_bytes, 900 * GB);
+        assert_false(space.is_short);
+        assert_int_equal(space.open_bytes > 0, levels[i] == SPACE_ENOUGH);
+    }
 }
 
 int main(void)
@@ -85,7 +88,7 @@ int main(void)
         cmocka_unit_test(the_marks_are_those_of_the_manual),
         cmocka_unit_test(space_that_is_freed_late_costs_no_more_history),
         cmocka_unit_test(history_makes_room_for_what_is_wanted),
-        cmocka_unit_test(a_volume_counts_by_its_part_of_the_history),
+        cmocka_unit_test(a_further_volume_stops_the_node_and_costs_no_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
