@@ -84,7 +84,8 @@ def strangers_leave_room(cluster: Cluster) -> None:
         until(lambda: is_cut("127.0.2.1"), 30, "the strangers have filled their part")
         check(not is_cut("127.0.0.3"), "an admitted client gets no connection")
     until(lambda: not is_cut("127.0.2.1"), 30, "the strangers have left")
-    for path, *flags in ("/healthz", "-d", "x"), ("/grpc.reflection.", "-d", "x"), ("/healthz", "-HX: " + "x" * 9000):
+    for path, *flags in (("/healthz", "-d", "x"), ("/grpc.reflection.", "-d", "x"), ("/healthz", "-HX: " + "x" * 9000),
+                         ("/healthz?" + "x" * 9000,)):
         done = cluster.run("curl", "-sk", "-XGET", *flags, "-w", "%{http_code}", "-o", os.devnull,
                            cluster.url(1, EXPORT) + path)
         check(done.stdout == "400", f"a GET of {path} that may have a body reaches the node: {done.stdout}")
