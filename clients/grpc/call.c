@@ -92,8 +92,7 @@ void client_read_tip(struct client_event *event, const grpc_metadata_array *init
 /* gRPC tells of TLS on one side only in its own words. */
 static const char *explain(const char *details)
 {
-    if (strstr(details, "wrong version number") != NULL)
-        return "it speaks no TLS there (http:// in place of https://?)";
+    if (strstr(details, "wrong version number") != NULL) return CLIENT_NO_TLS_TEXT;
     if (strstr(details, "certificate verify failed") != NULL) return CLIENT_UNTRUSTED_TEXT;
     if (strstr(details, "failed to connect") != NULL && strstr(details, "Socket closed") != NULL)
         return "it closes connections at once (https:// in place of http://? or --client-key?)";

@@ -142,6 +142,7 @@ static inline bool client_lacks_namespace(const struct client_event *event)
 
 #define CLIENT_UNTRUSTED_TEXT \
     "its TLS certificate has expired, or neither a trusted authority nor that member signed it"
+#define CLIENT_NO_TLS_TEXT "it speaks no TLS there (http:// in place of https://?)"
 
 /* The server does not admit this client's token. It answers a bad envelope with the same codes. */
 static inline bool client_is_not_admitted(int code, const char *text)

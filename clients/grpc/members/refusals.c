@@ -55,6 +55,14 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     }
 }
 
+/* A member that shows no certificate which the client trusts cannot take its credential either. */
+static bool tls_fails(const char *text)
+{
+    return strcmp(text, CLIENT_UNTRUSTED_TEXT) == 0 || strcmp(text, CLIENT_NO_TLS_TEXT) == 0 ||
+           strstr(text, "Ssl handshake failed") != NULL ||
+           strstr(text, "is not in peer certificate") != NULL;
+}
+
 bool refusals_take(struct refusals *refusals, const struct client_event *event)
 {
     uint32_t place = 0;
@@ -64,10 +72,7 @@ bool refusals_take(struct refusals *refusals, const struct client_event *event)
         place++;
     if (place == ROSTER_PLACES_MAX) return false;
     struct server *server = &refusals->servers[place];
-    /* A member that shows no certificate of its network key cannot take the client's key either. */
-    const bool refuses = client_is_not_admitted(event->code, event->text) ||
-                         strcmp(event->text, CLIENT_UNTRUSTED_TEXT) == 0 ||
-                         strstr(event->text, "Ssl handshake failed") != NULL;
+    const bool refuses = client_is_not_admitted(event->code, event->text) || tls_fails(event->text);
     const bool admits = event->code == CLIENT_OK || event->code == CLIENT_INVALID_ARGUMENT;
     const char *url = roster_url(refusals->roster, place);
     const char *action = refusals->port == ROSTER_PREBLOCKS ? "read" : "submit";

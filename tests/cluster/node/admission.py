@@ -243,6 +243,9 @@ def tokens_and_authorities(network, files):
     sequencer.expect_refusing(2)
     network.kill9(2)
     sequencer.expect_taken("with a token for each member")
+    network.start(2, "--admitted", "")
+    Server(network, "sequencer", "--client-key", network.key).expect_refusing(3)
+    network.kill9(2)
 
     config = network.save({"tls_certificate": str(files.path("1.pem")), "tls_key": str(files.path("1.key")),
                            "http_listen": f"0.0.0.0:{network.port(3, HTTP)}", "committee": str(network.committee),
