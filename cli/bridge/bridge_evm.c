@@ -16,6 +16,7 @@
 #define WORD_BYTES     32u
 #define TEXT_SLOTS     3u
 #define FORCED_TAG     0x73u
+#define TICK_TAG       0x7fu
 #define FEE_MUTEZ      1000000u
 #define FEE_WEI        1000000000000000000u
 #define MICHELINE_UNIT 0x0b03u
@@ -173,14 +174,32 @@ static bool names_version_4(struct bytes wasm)
     return memmem(wasm.data, wasm.len, VERSION_4_PATH, strlen(VERSION_4_PATH)) != NULL;
 }
 
+/* examples/evm/kernel/src/setup.rs has the same list. */
+static bool has_state(struct session *session)
+{
+    static const char *const folders[] = {"accounts", "slots", "code", "hashes", "outbox"};
+    char path[TEZOS_PATH_BYTES];
+    size_t count = 0;
+
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
+        json_t *names = session_ask(
+            session, tezos_durable_path(path, TEZOS_SUBKEYS, "head", "/evm/%s", folders[i]), NULL);
+
+        count += json_array_size(names);
+        json_decref(names);
+    }
+    return count > 0;
+}
+
 /* Version 4 makes block 1 only if the setup has written no balance. */
 static bool begins_with_version_4(struct session *session)
 {
     uint8_t first[sizeof(uint64_t)];
     const bool has_block = read_guest(session, first, sizeof first, "head", "/evm/head");
 
-    return read_guest(session, first, sizeof first, "head", VERSION_4_PATH) ? number_at(first) == 1
-                                                                            : !has_block;
+    if (read_guest(session, first, sizeof first, "head", VERSION_4_PATH))
+        return number_at(first) == 1;
+    return !has_block && !has_state(session);
 }
 
 static bool sets_only_config(struct bytes wasm)
@@ -441,18 +460,17 @@ static void force_paid(struct session *session, struct bytes tagged)
     await_outcome(session, &forced, earlier.block + 1);
 }
 
-/* The kernel records no outcome of an ordinary transaction. */
-static void force_unpaid(struct session *session, struct bytes data)
+/* The kernel records no outcome of such a message. */
+static void force_unpaid(struct session *session, struct bytes data, const char *cause)
 {
     bridge_guest_send(session, data);
     if (session->status != OK) return;
     session->is_sent = true;
-    session->status = error_line_set(
-        &session->error, ERR_IO,
-        "its outcome is unknown: %s, so the transaction runs only if it offers the fees of that "
-        "moment; ask a gateway for its receipt",
-        data.len < BRIDGE_DIRECT_BYTES_MAX ? "this kernel has no fixed fee for forcing"
-                                           : "DATA is one byte too long for the fixed fee");
+    session->status = error_line_set(&session->error, ERR_IO,
+                                     "its outcome is unknown: %s, so a transaction in it runs only "
+                                     "if it offers the fees of that "
+                                     "moment; ask a gateway for its receipt",
+                                     cause);
 }
 
 void bridge_evm_force(struct session *session, const char *const *arguments)
@@ -461,13 +479,17 @@ void bridge_evm_force(struct session *session, const char *const *arguments)
     const struct bytes data = {tagged + 1, bridge_guest_read(session, tagged + 1, arguments[0])};
 
     if (session->status != OK) return;
-    if (!is_transaction(data)) {
+    const bool is_tagged = data.len > 1 && data.data[0] == FORCED_TAG;
+    if (data.len == 1 && data.data[0] == TICK_TAG)
         bridge_guest_send(session, data);
-    } else if (data.len < BRIDGE_DIRECT_BYTES_MAX && takes_forced(session)) {
-        force_paid(session, (struct bytes){tagged, 1 + data.len});
-    } else if (session->status == OK) {
-        force_unpaid(session, data);
-    }
+    else if (!is_tagged && !is_transaction(data))
+        force_unpaid(session, data, "DATA is no whole transaction");
+    else if (!is_tagged && data.len == BRIDGE_DIRECT_BYTES_MAX)
+        force_unpaid(session, data, "DATA is one byte too long for the fixed fee");
+    else if (takes_forced(session))
+        force_paid(session, is_tagged ? data : (struct bytes){tagged, 1 + data.len});
+    else if (session->status == OK)
+        force_unpaid(session, data, "this kernel has no fixed fee for forcing");
 }
 
 void bridge_evm_outcome(struct session *session, const char *const *arguments)

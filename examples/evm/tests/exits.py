@@ -74,10 +74,11 @@ def forced(user: User) -> None:
                      (user.exit(2, 1, "nobody"), "reverted: the receiver is not a tz address")):
         check(why in user.bridge("force", raw, code=1), f"force lacks the reason {why}")
         check(why in user.bridge("outcome", user.project.digest(raw), code=1), f"outcome lacks the reason {why}")
-    check("outcome is unknown" in user.bridge("force", "02" * 4073, code=3), "force trusts an unpaid transaction")
+    for unpaid in "02" * 4073, "80ff":
+        check("outcome is unknown" in user.bridge("force", unpaid, code=3), "force trusts an unpaid message")
     early, missing = user.exit(4, 4), user.exit(3, 1)
     user.bridge("force", early, code=1)
-    for raw in missing, early:
+    for raw in "0x73" + missing.removeprefix("0x"), early:
         user.bridge("force", raw)
     until(lambda: evm.outbox(user.network.l1) == [(number, tez * 10**6) for number, tez in enumerate((3, 2, 1, 4), 1)],
           60, lambda: f"the outbox has {evm.outbox(user.network.l1)}")

@@ -134,7 +134,8 @@ def evm_deposits(tools, l1, cases):
     translated = code_of(CONTRACTS["bridge_v4.tz"].read_text().replace(NO_ACCOUNT, "0x" + "00" * 21))
     check(json.dumps(translated) == json.dumps(known["script"]["code"]), "the translation differs from Octez'")
     l1.cases[BRIDGE] = known | {"script": {"code": code_of((ROOT / "examples/evm/bridge.tz").read_text())}}
-    node = JsonServer(lambda path: values.get(path.partition("key=")[2]) if "/durable/" in path else ROLLUP)
+    node = JsonServer(lambda path: values.get(path.partition("key=")[2], [] if "/subkeys" in path else None)
+                      if "/durable/" in path else ROLLUP)
     guest = tools.folder / "guest.wasm"
 
     def start(contract=BRIDGE, version=4, stored=(), **setup):
@@ -167,6 +168,7 @@ def evm_deposits(tools, l1, cases):
     for flag, why, setup in (("--allow-foreign-bridge", "foreign code", {"contract": known["address"]}),
                              ("--allow-foreign-setup", "older than version 4", {"version": 3}),
                              ("--allow-foreign-setup", "began before", {"stored": block}),
+                             ("--allow-foreign-setup", "began before", {"stored": {"/evm/accounts": ["aa" * 20]}}),
                              ("--allow-foreign-setup", "began before",
                               {"stored": block | {"/evm/version_4_from": f"{2:016x}"}}),
                              ("--allow-foreign-setup", "no deposit backs", {"head": "00"}),
