@@ -92,18 +92,24 @@ static json_t *ask_deposit(const struct running *running,
     return outcome != NULL ? outcome : json_null();
 }
 
+static bool has_deposit(const struct running *running, const struct account *account)
+{
+    struct error_line ignored;
+    json_t *outcome = ask_deposit(running, account, &ignored);
+    const bool is_found = json_is_object(outcome);
+
+    json_decref(outcome);
+    return is_found;
+}
+
 bool accounts_has_alice(const struct running *running)
 {
     struct account alice;
     struct error_line ignored;
 
     (void)snprintf(alice.origin, sizeof alice.origin, "%s/alice.key", running->workspace->path);
-    if (tz1_key_address(alice.address, alice.origin, &ignored) != OK) return false;
-    json_t *outcome = ask_deposit(running, &alice, &ignored);
-    const bool has_deposit = json_is_object(outcome);
-
-    json_decref(outcome);
-    return has_deposit;
+    return tz1_key_address(alice.address, alice.origin, &ignored) == OK &&
+           has_deposit(running, &alice);
 }
 
 static enum status deposit_unless_done(const struct running *running,
@@ -152,14 +158,13 @@ static enum status await_deposit(const struct running *running,
     return OK;
 }
 
-/* An earlier start has made the keys, and their deposits may be among the outcomes that the sequencer lacks. */
-static bool may_be_funded(const struct running *running, const json_t *rollup)
+/* An earlier start's deposits may be among the outcomes that the sequencer lacks. */
+static bool may_be_funded(const struct running *running,
+                          const json_t *rollup,
+                          const struct account *first)
 {
-    char path[WORKSPACE_PATH_BYTES_MAX + 32];
-
-    (void)snprintf(path, sizeof path, "%s/alice.key", running->workspace->path);
     return json_integer_value(json_object_get(rollup, "complete_from")) > 1 &&
-           access(path, F_OK) == 0 && !accounts_has_alice(running);
+           !running->workspace->is_new && !has_deposit(running, first);
 }
 
 enum status accounts_fund(const struct running *running,
@@ -171,13 +176,13 @@ enum status accounts_fund(const struct running *running,
     enum status status = OK;
     size_t count = 0;
 
-    if (may_be_funded(running, rollup)) {
-        log_info("dev: --funded: the accounts of an earlier start get no second deposit");
-        return OK;
-    }
     for (size_t i = 0; status == OK && i < KNOWN; i++)
         if (takes(rollup, known[i].scheme))
             status = make_account(&accounts[count++], &known[i], running->workspace->path, error);
+    if (status == OK && count > 0 && may_be_funded(running, rollup, &accounts[0])) {
+        log_info("dev: --funded: the accounts of an earlier start get no second deposit");
+        return OK;
+    }
     for (size_t i = 0; status == OK && i < count; i++)
         status = deposit_unless_done(running, &accounts[i], error);
     if (status == OK)
