@@ -65,11 +65,15 @@ static json_t *read_submissions(const json_t *json)
                      refused);
 }
 
+/* A member may learn of a replacement some seconds after the sequencer. */
+#define DENIALS_MIN 5u
+
 static void read_member(struct watch_member *member,
                         const json_t *json,
                         namespace_t ns,
                         uint64_t epoch,
-                        uint64_t taken_us)
+                        uint64_t taken_us,
+                        bool has_replaced)
 {
     const json_t *chain = member_status_chain(json, ns);
     const bool is_up = json != NULL;
@@ -82,6 +86,8 @@ static void read_member(struct watch_member *member,
     member->round = number(json, "epoch") == epoch ? number(json, "round") : 0;
     member->certified = number(chain, "certified_index");
     member->is_replaced = json_has_text(chain, "rollup_node", "replaced");
+    member->denials =
+        has_replaced && json_has_text(chain, "rollup_node", "ok") ? member->denials + 1 : 0;
     member->rtt_us = taken_us;
     json_decref(member->submissions);
     member->submissions = read_submissions(json_object_get(json, "submissions"));
@@ -162,7 +168,8 @@ static void on_answer(void *context, const struct http_response *response)
         read_rollup(&watch->rollup, json);
     else
         read_member(&watch->member[at], json, lineage_namespace(watch->options.lineage),
-                    watch->options.committee->committee.epoch, clock_now_us() - question->asked_us);
+                    watch->options.committee->committee.epoch, clock_now_us() - question->asked_us,
+                    watch->rollup.has_replaced);
     json_decref(json);
 }
 
@@ -427,7 +434,7 @@ bool watch_is_replaced(const struct watch *watch)
     for (uint32_t i = 0; i < watch->members; i++) {
         if (watch->member[i].is_replaced)
             replaced += committee->members[i].stake;
-        else if (watch->member[i].is_ready)
+        else if (watch->member[i].is_ready || watch->member[i].denials >= DENIALS_MIN)
             going_on += committee->members[i].stake;
     }
     return (watch->rollup.has_replaced || replaced >= committee->validity) &&

@@ -9,8 +9,18 @@
 static bool awaits_answer(const struct backlog *backlog)
 {
     for (size_t i = 0; i < backlog->others_count; i++)
-        if (!rollup_watch_has_polled(backlog->others[i])) return true;
+        if (!rollup_watch_has_polled(backlog->others[i].watch)) return true;
     return !backlog->has_polled;
+}
+
+const struct rollup_watch *backlog_leading_watch(const struct backlog *backlog)
+{
+    const bool is_served = rollup_watch_state(backlog->watch) == ROLLUP_NODE_OK;
+
+    for (size_t i = 0; !is_served && i < backlog->others_count; i++)
+        if (rollup_watch_state(backlog->others[i].watch) == ROLLUP_NODE_OK)
+            return backlog->others[i].watch;
+    return backlog->watch;
 }
 
 void backlog_publish(struct backlog *backlog)
@@ -19,7 +29,7 @@ void backlog_publish(struct backlog *backlog)
     const struct epoch *epoch = epochs_present(backlog->epochs);
 
     backlog->view = pressure_view(backlog->pressure, clock_now_us());
-    backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
+    backlog->view.is_stale = !rollup_watch_is_current(backlog_leading_watch(backlog));
     backlog->view.is_replaced = backlog->is_replaced;
     backlog->view.awaits_answer = awaits_answer(backlog);
     if (backlog->view.is_assumed && backlog->runtime->options.allows_absent_rollup)
@@ -117,7 +127,7 @@ static void note_replacement(struct backlog *backlog)
     enum rollup_node_state state = rollup_watch_state(backlog->watch);
 
     for (size_t i = 0; i < backlog->others_count; i++) {
-        const enum rollup_node_state other = rollup_watch_state(backlog->others[i]);
+        const enum rollup_node_state other = rollup_watch_state(backlog->others[i].watch);
 
         if (state == ROLLUP_NODE_REPLACED || other == ROLLUP_NODE_OK) state = other;
     }
@@ -133,11 +143,27 @@ static void note_replacement(struct backlog *backlog)
     if (backlog->saved.is_replaced != backlog->is_replaced) save(backlog);
 }
 
-static void on_other_poll(void *backlog, const struct pressure_head *head)
+static void take_head(struct backlog *backlog,
+                      const struct rollup_watch *watch,
+                      const struct pressure_head *head)
 {
-    (void)head;
-    note_replacement(backlog);
-    backlog_publish(backlog);
+    if (head == NULL || watch != backlog_leading_watch(backlog)) return;
+    const bool is_new = backlog->view.is_assumed || watch != backlog->source;
+    const bool was_overrated = is_new && head->applied < backlog->applied;
+
+    backlog->source = watch;
+    backlog->applied = head->applied;
+    if (was_overrated) recover(backlog);
+    pressure_note_head(backlog->pressure, head, clock_now_us());
+}
+
+static void on_other_poll(void *context, const struct pressure_head *head)
+{
+    const struct backlog_other *other = context;
+
+    take_head(other->backlog, other->watch, head);
+    note_replacement(other->backlog);
+    backlog_publish(other->backlog);
 }
 
 static void ask_others(struct backlog *backlog)
@@ -147,33 +173,26 @@ static void ask_others(struct backlog *backlog)
 
     if (backlog->namespace > 0 || backlog->others_count > 0) return;
     for (size_t i = 0; i < options->retain_for_count; i++) {
+        struct backlog_other *place = &backlog->others[backlog->others_count];
         const struct rollup_watch_options other = {
             .node = options->retain_for[i],
             .prefix = options->rollup_prefix,
             .committee = &runtime->network->first.committee,
             .on_poll = on_other_poll,
-            .context = backlog,
+            .context = place,
         };
 
-        if (!url_is_same(&other.node, &options->rollup_nodes[0]))
-            backlog->others[backlog->others_count++] = rollup_watch_open(runtime->base, &other);
+        if (url_is_same(&other.node, &options->rollup_nodes[0])) continue;
+        *place = (struct backlog_other){backlog, rollup_watch_open(runtime->base, &other)};
+        backlog->others_count++;
     }
-}
-
-static void take_head(struct backlog *backlog, const struct pressure_head *head)
-{
-    const bool was_overrated = backlog->view.is_assumed && head->applied < backlog->applied;
-
-    backlog->applied = head->applied;
-    if (was_overrated) recover(backlog);
-    pressure_note_head(backlog->pressure, head, clock_now_us());
 }
 
 static void on_poll(void *context, const struct pressure_head *head)
 {
     struct backlog *backlog = context;
 
-    if (head != NULL) take_head(backlog, head);
+    take_head(backlog, backlog->watch, head);
     backlog->has_polled = true;
     if (backlog->is_replaced || rollup_watch_state(backlog->watch) == ROLLUP_NODE_REPLACED)
         ask_others(backlog);
@@ -214,6 +233,7 @@ void backlog_open(struct backlog *backlog,
         recover(backlog);
     }
     rollup_watch_close(backlog->watch);
+    backlog->source = NULL;
     backlog->watch = rollup_watch_open(runtime->base, &options);
     backlog_publish(backlog);
 }
@@ -223,6 +243,6 @@ void backlog_close(struct backlog *backlog)
     save(backlog);
     rollup_watch_close(backlog->watch);
     for (size_t i = 0; i < backlog->others_count; i++)
-        rollup_watch_close(backlog->others[i]);
+        rollup_watch_close(backlog->others[i].watch);
     pressure_free(backlog->pressure);
 }

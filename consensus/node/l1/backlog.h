@@ -9,6 +9,11 @@
 #include "consensus/node/l1/witness.h"
 #include "consensus/node/preblocks/stores.h"
 
+struct backlog_other {
+    struct backlog *backlog;
+    struct rollup_watch *watch;
+};
+
 struct backlog {
     const struct runtime *runtime;
     const struct epoch_list *epochs;
@@ -16,10 +21,11 @@ struct backlog {
     struct pressure *pressure; /* NULL: no rollup node */
     struct rollup_watch *watch;
     /* The other rollup nodes of namespace 0. They are asked once the rollup of `watch` has left. */
-    struct rollup_watch *others[HOLD_ROLLUPS_MAX];
+    struct backlog_other others[HOLD_ROLLUPS_MAX];
     size_t others_count;
-    struct pressure_view view; /* the latest */
-    uint32_t wrapper;          /* as given to api_set_wrapper */
+    const struct rollup_watch *source; /* of the last head */
+    struct pressure_view view;         /* the latest */
+    uint32_t wrapper;                  /* as given to api_set_wrapper */
     const struct stores *stores;
     uint64_t applied; /* as last seen, also before this start */
     bool is_replaced; /* likewise: every rollup has replaced the committee */
@@ -40,6 +46,9 @@ void backlog_open(struct backlog *backlog,
                   namespace_t ns,
                   const struct url *node);
 void backlog_close(struct backlog *backlog);
+
+/* The watch that gives the backlog: the first one, or after its rollup has left, that of a rollup which stays. May be NULL. */
+const struct rollup_watch *backlog_leading_watch(const struct backlog *backlog);
 
 /* Tells the gRPC thread the present view. */
 void backlog_publish(struct backlog *backlog);

@@ -81,7 +81,8 @@ enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespa
 {
     if (ns == 0 && rollups->is_contradicted) return ROLLUP_NODE_OTHER_HISTORY;
     if (rollups->backlogs[ns].is_replaced) return ROLLUP_NODE_REPLACED;
-    const enum rollup_node_state state = rollup_watch_state(rollups->backlogs[ns].watch);
+    const enum rollup_node_state state =
+        rollup_watch_state(backlog_leading_watch(&rollups->backlogs[ns]));
     /* Observers take "replaced" for the end of the chain, but another rollup may still follow it. */
     return state == ROLLUP_NODE_REPLACED ? ROLLUP_NODE_WRONG_ROLLUP : state;
 }
