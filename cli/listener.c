@@ -314,6 +314,12 @@ static void on_notice(void *context, const struct follower_notice *notice)
 
     switch (notice->kind) {
     case FOLLOWER_LOST:
+        if (notice->is_replaced) {
+            log_error("listener: the chain ends at pre-block #%" PRIu64 ": %s",
+                      follower_last(listener->follower), notice->text);
+            give_up(listener);
+            break;
+        }
         if (notice->code == CLIENT_NOT_FOUND) break; /* reported once, if the servers agree */
         log_warn("%s: %s: %s; reconnecting", notice->url, client_code_text(notice->code),
                  notice->text);

@@ -34,7 +34,6 @@ struct dsn_stream {
 
     struct dsn_position last;
     uint64_t dissenters;   /* a bit for each server whose chain lacks `last` */
-    uint64_t replaced;     /* and for each that says that a replaced chain ends there */
     enum dsn_result ended; /* DSN_OK: it has not */
     uint64_t oldest;
     char fault[sizeof(struct dsn_error)]; /* what was last wrong with a server */
@@ -62,16 +61,6 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return true;
 }
 
-/* Adds the notice's server to a set, and returns the set's size. Unlike a roster of transaction ports, an export has 64 places. */
-static uint32_t add_server(uint64_t *set,
-                           const struct roster *roster,
-                           const struct follower_notice *notice)
-{
-    CHECK(notice->server < 64);
-    if (!roster_is_unchosen(roster, notice->server)) *set |= UINT64_C(1) << notice->server;
-    return (uint32_t)__builtin_popcountll(*set);
-}
-
 /* Such a pre-block need not be certified, so a few servers cannot end the stream with it. */
 static void note_other_chain(struct dsn_stream *stream, const struct follower_notice *notice)
 {
@@ -80,21 +69,10 @@ static void note_other_chain(struct dsn_stream *stream, const struct follower_no
     (void)snprintf(stream->fault, sizeof stream->fault,
                    "; %s: the chain has changed: it has another pre-block %llu", notice->url,
                    (unsigned long long)notice->index - 1);
-    if (2 * add_server(&stream->dissenters, roster, notice) > roster_count(roster))
-        stream->ended = DSN_WRONG_CHAIN;
-}
-
-/* Nothing proves it, so it takes most servers, and more than one unless that is the whole committee. */
-static void note_replaced(struct dsn_stream *stream, const struct follower_notice *notice)
-{
-    struct roster *roster = stream->link.roster;
-
-    if (follower_has_backlog(stream->follower) ||
-        follower_taken(stream->follower) > follower_last(stream->follower))
-        return;
-    const uint32_t count = add_server(&stream->replaced, roster, notice);
-    if (2 * count > roster_count(roster) &&
-        (count > 1 || lineage_newest(stream->link.lineage)->count == 1))
+    CHECK(notice->server < 64); /* unlike a roster of transaction ports, an export has 64 places */
+    if (!roster_is_unchosen(roster, notice->server))
+        stream->dissenters |= UINT64_C(1) << notice->server;
+    if (2 * (uint32_t)__builtin_popcountll(stream->dissenters) > roster_count(roster))
         stream->ended = DSN_WRONG_CHAIN;
 }
 
@@ -111,8 +89,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
     if (notice->kind == FOLLOWER_LOST || notice->kind == FOLLOWER_ENDED)
         (void)snprintf(stream->fault, sizeof stream->fault, "; %s: %s: %s", notice->url,
                        client_code_text(notice->code), notice->text);
-    if (notice->kind == FOLLOWER_LOST && strcmp(notice->text, ANSWER_REPLACED) == 0)
-        note_replaced(stream, notice);
+    if (notice->is_replaced) stream->ended = DSN_WRONG_CHAIN;
     if (notice->kind != FOLLOWER_ENDED) return;
     stream->ended = notice->code == CLIENT_OUT_OF_RANGE ? DSN_GONE
                     : refused                           ? DSN_REFUSED
@@ -132,7 +109,7 @@ static void hand_out(struct dsn_stream *stream, struct dsn_preblock *ret_prebloc
     stream->batches = stream->transactions = reader_make(NULL, 0);
     stream->position = 0;
     stream->fault[0] = '\0';
-    stream->dissenters = stream->replaced = 0;
+    stream->dissenters = 0;
     stream->last.index = ready->preblock.index;
     memcpy(stream->last.digest, ready->preblock.digest, sizeof stream->last.digest);
     *ret_preblock = ready->preblock;

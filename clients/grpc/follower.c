@@ -4,6 +4,7 @@
 
 #include "clients/grpc/client.h"
 #include "common/clock.h"
+#include "proto/receipt.h"
 
 struct follower {
     struct follower_options options; /* `stream.from` advances with passed and skipped items */
@@ -16,6 +17,7 @@ struct follower {
     uint64_t up_since_us;
     uint64_t timestamp_ms; /* of the last item that was delivered */
     struct digest digest;  /* of follower_last; zero: unknown */
+    uint64_t replaced; /* a bit for each server that says that the chain ends at follower_last */
     uint32_t server;
     uint32_t fresh_starts; /* see drops_buffered */
     bool is_up;
@@ -119,6 +121,16 @@ uint64_t follower_tick(struct follower *follower, uint64_t now_us)
     return u64_min(follower->silent_since_us + limit_us, now_us + FOLLOWER_SILENCE_US);
 }
 
+static bool is_replaced(struct follower *follower, const struct client_event *event)
+{
+    CHECK(event->channel < 64);
+    if (strcmp(event->text, ANSWER_REPLACED) != 0 || follower_has_backlog(follower) ||
+        follower_taken(follower) > follower_last(follower))
+        return false;
+    follower->replaced |= UINT64_C(1) << event->channel;
+    return roster_are_believed(follower->options.roster, follower->replaced);
+}
+
 static void take_down(struct follower *follower, const struct client_event *event)
 {
     const bool is_expected =
@@ -133,9 +145,11 @@ static void take_down(struct follower *follower, const struct client_event *even
     if (!follower_has_backlog(follower) && follower_taken(follower) > follower_last(follower) &&
         drops_buffered(follower))
         change_server(follower, true);
-    notify(
-        follower, event->channel,
-        (struct follower_notice){.kind = FOLLOWER_LOST, .code = event->code, .text = event->text});
+    notify(follower, event->channel,
+           (struct follower_notice){.kind = FOLLOWER_LOST,
+                                    .code = event->code,
+                                    .text = event->text,
+                                    .is_replaced = is_replaced(follower, event)});
 }
 
 /* ---- items ----------------------------------------------------------------------------------- */
@@ -201,6 +215,7 @@ bool follower_is_continued_by(const struct follower *follower, const struct clie
 static void move_past(struct follower *follower, uint64_t index)
 {
     follower->digest = (struct digest){{0}};
+    follower->replaced = 0;
     follower->options.stream.from = index;
     if (follower->certified != NULL) certified_skip(follower->certified, index);
 }
@@ -238,6 +253,7 @@ static bool deliver(void *context, const struct verify_item *item, struct bytes 
     if (!follower->options.stream.on_item(follower->options.stream.context, item, subdag))
         return false;
     follower->digest = item->digest;
+    follower->replaced = 0;
     return true;
 }
 

@@ -44,7 +44,8 @@ struct follower_notice {
     uint64_t oldest;       /* ENDED: the first later index that a server keeps; 0: unknown */
     bool is_pruned_by_all; /* ENDED: as in struct client_event */
     bool is_other_chain;   /* WRONG: it names another pre-block before it than the reader has */
-    uint32_t server;       /* its place in the roster */
+    bool is_replaced; /* LOST: enough servers say that a replaced committee's chain ends here */
+    uint32_t server;  /* its place in the roster */
 };
 
 struct follower_options {

@@ -262,6 +262,22 @@ bool roster_is_reserve(const struct roster *roster, uint32_t place)
     return !roster->is_open && roster_is_unchosen(roster, place);
 }
 
+bool roster_are_believed(struct roster *roster, uint64_t places)
+{
+    const uint32_t used = roster_count(roster);
+    uint32_t chosen = 0, strangers = 0;
+    stake_t stake = 0;
+
+    for (uint32_t place = 0; place < u64_min(roster->count, 64); place++) {
+        if ((places >> place & 1) == 0 || !is_used(roster, place, roster->turn)) continue;
+        stake += roster->servers[place].record.stake;
+        chosen += !roster_is_unchosen(roster, place);
+        strangers += place < roster->named && roster->servers[place].record.stake == 0;
+    }
+    return (stake > 0 && stake >= roster_validity(roster)) ||
+           (strangers > 0 && strangers == roster->named) || (chosen > 1 && 2 * chosen > used);
+}
+
 /* ---- transactions ---------------------------------------------------------------------------- */
 
 struct client_channel *roster_channel(struct roster *roster, uint32_t *place)

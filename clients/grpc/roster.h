@@ -79,6 +79,10 @@ bool roster_is_unchosen(const struct roster *roster, uint32_t place);
 /* The same, unless the committee is open. It is asked for pre-blocks only when others fail. */
 bool roster_is_reserve(const struct roster *roster, uint32_t place);
 
+/* Whether to believe what the servers at these places say without a proof. They must be members with more than the stake F, or
+ * all named servers if none of them is a member, or several that are most of the roster. */
+bool roster_are_believed(struct roster *roster, uint64_t places);
+
 /* ---- transactions ---------------------------------------------------------------------------- */
 
 /* The first server to ask at `*place` or behind it, going round; `*place` becomes its place. */

@@ -8,7 +8,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Cluster, Process, check, free_port_base, main, step, until
+from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
 from tests.lib.lost_committee import GOVERNANCE, REPLACED
 from tests.lib.payments_network import BRIDGE
 from tests.lib.replaced_in_notice import KERNEL, WAIT, Stage, read, replace_in_notice
@@ -19,6 +19,7 @@ import dsn  # isort: skip
 
 TIMEOUT_LEVELS = 20
 WRONG_CHAIN = -8  # of libdsn
+PROBE = "tests/clients_c/libdsn_probe"
 PAYER = signer(99).address
 
 
@@ -44,17 +45,41 @@ def start_rollup(args: argparse.Namespace, old: Cluster, new: Cluster, number: i
     return Stage(old, new, url, timeout, decide, deposit)
 
 
+def followers_end(cluster: Cluster, urls: str, listeners_urls: str) -> None:
+    probe = cluster.spawn([cluster.build / PROBE, cluster.committee, "follow", 0, urls], cluster.new_file("probe", "").name)
+    said = cluster.run(cluster.tool("dsn-listener"), "--export-url", listeners_urls, "--duration", "10m", code=1)
+    check("the chain ends" in said.stderr, said.stderr)
+    probe.wait(WAIT)
+    check(all(text in probe.log.read_text() for text in (b"history".hex(), f"- {WRONG_CHAIN} ", REPLACED)), probe.tail())
+
+
 def another_rollup_stays(gone: Stage, stays: Stage) -> None:
-    old = gone.old
-    for flags in (("--retain-for", f"{gone.node_url},{stays.node_url}"),
-                  ("--rollup-node-url", gone.node_url, "--bridge-node-url", stays.node_url)):
+    def member() -> dict:
+        return read(observer + "/v1/status")["members"][0]
+
+    old, port = gone.old, free_port_base(4)
+    observer, left = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{port + 2}"
+    both = "--retain-for", f"{gone.node_url},{stays.node_url}"
+    old.start_all("--init", *both)
+    old.spawn(old.sequencer_command(port + 2, gone.node_url), "left")
+    old.spawn(old.sequencer_command(port + 3, stays.node_url), "staying")
+    old.spawn(old.observer_command(old.directory / "observer", port, "--sequencer-url", left), "observer")
+    gone.decide("--committee-next", gone.new.committee)
+    until(lambda: fetch(left + "/status") and read(left + "/status")["replaced"], WAIT, "the first rollup leaves")
+    round_trips = set()
+    until(lambda: round_trips.add(member()["rtt_us"]) or len(round_trips) > 8, WAIT, "the observer asks eight times")
+    old.kill9(1)
+    until(lambda: not member()["up"], WAIT, member)
+    check(REPLACED not in ask(observer + "/readyz")[1], "an outage ends the chain of the rollup that stays")
+
+    for flags in both, ("--rollup-node-url", gone.node_url, "--bridge-node-url", stays.node_url):
         old.kill9(1)
         old.start_all(*flags)
-        until(lambda: old.value(1, "rollup_node") == "wrong_rollup", WAIT, lambda: f"{old.status(1)}")
         submit(old, 1, flags[0])
+        until(lambda: old.metric(1, "dsn_backlog_bytes") == 0, WAIT, lambda: f"{old.status(1)}")
     stays.decide("--committee-next", stays.new.committee)
     until(lambda: REPLACED in old.get(1, "/readyz")[1], WAIT, "the last rollup leaves")
-    step("a member goes on until every rollup of its namespace has replaced the committee")
+    step("a member and an observer go on until every rollup of their namespace has replaced the committee")
 
 
 def submit(cluster: Cluster, n: int, text: str) -> None:
@@ -62,10 +87,6 @@ def submit(cluster: Cluster, n: int, text: str) -> None:
 
 
 def one_member_is_not_believed(cluster: Cluster) -> None:
-    def probe(*members: int) -> Process:
-        return cluster.spawn([cluster.build / "tests/clients_c/libdsn_probe", cluster.committee, "follow", 0,
-                              ",".join(cluster.url(n, EXPORT) for n in members)], f"probe-{len(members)}")
-
     def claim(n: int) -> None:
         cluster.kill9(n)
         arguments = cluster.node_arguments(n)
@@ -89,30 +110,29 @@ def one_member_is_not_believed(cluster: Cluster) -> None:
     claim(1)
     until(lambda: members_up() == [True, False, False, False], WAIT, "the observer hears that member alone")
     check(REPLACED not in ask(observer + "/readyz")[1], "the observer believes one member")
-    single = probe(1)
+    single = cluster.spawn([cluster.build / PROBE, cluster.committee, "follow", 0, cluster.url(1, EXPORT)], "single")
     until(lambda: single.log.read_text().count(REPLACED) > 1, WAIT, single.tail)
     check(single.is_alive(), f"libdsn believes one member: {single.tail()}")
 
     claim(2)
-    claim(3)
-    until(lambda: REPLACED in ask(observer + "/readyz")[1], WAIT, "the observer believes three members")
-    most = probe(1, 2, 3, 4)
-    most.wait(WAIT)
-    check(all(text in most.log.read_text() for text in (b"history".hex(), f"- {WRONG_CHAIN} ", REPLACED)), most.tail())
-    step("an observer and libdsn believe three members of four, and not one")
+    until(lambda: REPLACED in ask(observer + "/readyz")[1], WAIT, "the observer believes two members")
+    members, relay = [cluster.url(n, EXPORT) for n in (1, 2, 3, 4)], f"http://127.0.0.1:{port + 1}"
+    followers_end(cluster, ",".join(members), ",".join(members[:3]))
+    followers_end(cluster, relay, relay)
+    step("an observer and libdsn believe two members of four, and not one; followers believe their observer")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
-    for name, count in ("old", 1), ("new", 1), ("four", 4):
+    for name, count in ("old", 1), ("new", 1), ("shared", 1), ("four", 4):
         (directory / name).mkdir()
         clusters.append(Cluster(directory / name, args.build, count))
         clusters[-1].make_committee()
-    old, new, four = clusters
-    stage = start_rollup(args, old, new, 0, TIMEOUT_LEVELS)
-    replace_in_notice(stage)
-    another_rollup_stays(stage, start_rollup(args, old, new, 1, 3))
+    old, new, shared, four = clusters
+    replace_in_notice(start_rollup(args, old, new, 0, TIMEOUT_LEVELS))
     old.close()
     new.close()
+    another_rollup_stays(*(start_rollup(args, shared, new, number, 3) for number in (0, 1)))
+    shared.close()
     one_member_is_not_believed(four)
 
 
