@@ -209,6 +209,11 @@ enum status disk_open(struct node_history *history, char *ret_error)
     return ERR_CONFIG;
 }
 
+static bool is_other_full(const struct space *space)
+{
+    return space->level >= SPACE_LOW && !space->is_short;
+}
+
 void disk_turn(struct node_history *history, uint64_t wanted_bytes)
 {
     const struct space *space = &history->space;
@@ -217,13 +222,17 @@ void disk_turn(struct node_history *history, uint64_t wanted_bytes)
 
     (void)disk_keep_reserve(directory);
     measure(history, 0, wanted_bytes);
+    /* A later epoch may have put most of the history on that volume. */
+    if (is_other_full(space) && !was_low) disk_survey(history->runtime);
     if (space->level >= SPACE_LOW && !was_low)
         log_warn("retention: only %" PRIu64
                  " MiB are free in %s, so this member refuses submissions",
                  space->free_bytes / MIB, disk_fullest((char[PATH_MAX]){0}, directory));
     if (space->level == SPACE_GONE)
         runtime_stop(history->runtime, ERR_IO,
-                     "the disk is nearly full; the next start prunes what no rollup needs");
+                     is_other_full(space)
+                         ? "a volume of the data directory is nearly full; add space to it"
+                         : "the disk is nearly full; the next start prunes what no rollup needs");
 }
 
 /* It changes whenever a pre-block or a file is deleted, or a run is written. */
@@ -260,6 +269,9 @@ static const char *other_remedy(const struct node_history *history)
 
     snprintf(path, sizeof path, "%s/lost", history->runtime->options.data_directory);
     if (access(path, F_OK) == 0) return "move away its folder lost, which has an earlier store";
+    if (is_other_full(&history->space))
+        return "move the whole data directory to one volume. No lower limit helps, because most of "
+               "the history is on another";
     switch (retention_obstacle(history)) {
     case RETENTION_LIMIT:
         return "start with a lower --retain or --retain-bytes";

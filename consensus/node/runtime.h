@@ -18,10 +18,9 @@ struct runtime {
     struct event *succession; /* activated by runtime_wake */
     struct event *publishing; /* the timer of the next status snapshot */
     uint64_t started_us;
-    const char
-        *main_folder; /* of the data directory: its volume had most of the history at the start */
-    uint64_t room_bytes;    /* from disk_survey */
-    uint64_t segment_bytes; /* of the batch logs */
+    const char *main_folder; /* from disk_survey: its volume has most of the history */
+    uint64_t room_bytes;     /* likewise */
+    uint64_t segment_bytes;  /* of the batch logs */
 
     bool stopping;
     bool restarts; /* the stop is to be followed by a start */
