@@ -86,8 +86,8 @@ static void read_member(struct watch_member *member,
     member->round = number(json, "epoch") == epoch ? number(json, "round") : 0;
     member->certified = number(chain, "certified_index");
     member->is_replaced = json_has_text(chain, "rollup_node", "replaced");
-    member->denials =
-        has_replaced && json_has_text(chain, "rollup_node", "ok") ? member->denials + 1 : 0;
+    member->denials += json_has_text(chain, "rollup_node", "ok");
+    if (!has_replaced || member->is_replaced) member->denials = 0;
     member->rtt_us = taken_us;
     json_decref(member->submissions);
     member->submissions = read_submissions(json_object_get(json, "submissions"));

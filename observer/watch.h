@@ -21,7 +21,7 @@ struct watch_member {
     bool is_up; /* it answered the last question */
     bool lacks_namespace;
     bool is_replaced; /* by every rollup of the namespace, as it last said */
-    /* Its answers in a row that a rollup follows the committee, since the sequencer's has replaced it. An outage keeps them. */
+    /* Its answers that a rollup follows the committee, since the sequencer's has replaced it. An outage keeps them. */
     uint32_t denials;
     bool is_ready;
     uint64_t since_ms;  /* when that changed last; 0: never */
