@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "proto/receipt.h"
 #include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/unit.h"
 
@@ -96,6 +97,12 @@ struct roster_record *roster_record(struct roster *roster, uint32_t place)
     return &world.record;
 }
 
+bool roster_are_believed(struct roster *roster, uint64_t places)
+{
+    (void)roster;
+    return (uint32_t)__builtin_popcountll(places) == world.servers;
+}
+
 bool roster_is_reserve(const struct roster *roster, uint32_t place)
 {
     (void)roster, (void)place;
@@ -137,7 +144,8 @@ static void on_notice(void *context, const struct follower_notice *notice)
     char what[32];
 
     (void)context;
-    (void)snprintf(what, sizeof what, "%s %s", notice->url, names[notice->kind]);
+    (void)snprintf(what, sizeof what, "%s %s", notice->url,
+                   notice->is_replaced ? "replaced" : names[notice->kind]);
     trace(what, notice->kind == FOLLOWER_ENDED ? notice->oldest : notice->index);
 }
 
@@ -338,6 +346,25 @@ static void uncovered_items_are_dropped_with_their_server(void **state)
     assert_trace("resume after 0, A lost 0");
 }
 
+static void say_replaced(void)
+{
+    feed((struct client_event){
+        .kind = CLIENT_EVENT_EXPORT_DOWN, .code = CLIENT_UNAVAILABLE, .text = ANSWER_REPLACED});
+    world.server = (world.server + 1) % world.servers;
+}
+
+static void a_later_item_refutes_the_end_of_a_replaced_chain(void **state)
+{
+    (void)state;
+    begin(0, (struct follower_options){0});
+    say_replaced();
+    item(1, epoch_run_item(1, true));
+    say_replaced();
+    assert_null(strstr(world.trace, "replaced"));
+    say_replaced();
+    assert_non_null(strstr(world.trace, "A replaced"));
+}
+
 static void an_audit_keeps_its_items_and_stops_at_a_wrong_one(void **state)
 {
     (void)state;
@@ -507,6 +534,7 @@ int main(void)
         cmocka_unit_test_teardown(servers_may_each_have_a_part_of_an_ended_epoch, tear_down),
         cmocka_unit_test_teardown(a_forged_part_cannot_shut_out_the_honest_server, tear_down),
         cmocka_unit_test_teardown(pruned_history_is_reported_after_the_last_item, tear_down),
+        cmocka_unit_test_teardown(a_later_item_refutes_the_end_of_a_replaced_chain, tear_down),
         cmocka_unit_test_teardown(nothing_follows_a_stop, tear_down),
         cmocka_unit_test_teardown(a_passed_item_leaves_its_handovers, tear_down),
         cmocka_unit_test_teardown(only_a_page_with_a_new_handover_ends_the_silence, tear_down),
