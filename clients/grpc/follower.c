@@ -4,7 +4,6 @@
 
 #include "clients/grpc/client.h"
 #include "common/clock.h"
-#include "proto/receipt.h"
 
 struct follower {
     struct follower_options options; /* `stream.from` advances with passed and skipped items */

@@ -46,11 +46,13 @@ def start_rollup(args: argparse.Namespace, old: Cluster, new: Cluster, number: i
 
 
 def followers_end(cluster: Cluster, urls: str, listeners_urls: str) -> None:
-    probe = cluster.spawn([cluster.build / PROBE, cluster.committee, "follow", 0, urls], cluster.new_file("probe", "").name)
+    name = cluster.new_file("probe", "").name
+    probe = cluster.spawn([cluster.build / PROBE, cluster.committee, "follow", 0, urls], name)
     said = cluster.run(cluster.tool("dsn-listener"), "--export-url", listeners_urls, "--duration", "10m", code=1)
     check("the chain ends" in said.stderr, said.stderr)
     probe.wait(WAIT)
-    check(all(text in probe.log.read_text() for text in (b"history".hex(), f"- {WRONG_CHAIN} ", REPLACED)), probe.tail())
+    printed = probe.log.read_text()
+    check(all(text in printed for text in (b"history".hex(), f"- {WRONG_CHAIN} ", REPLACED)), probe.tail())
 
 
 def another_rollup_stays(gone: Stage, stays: Stage) -> None:

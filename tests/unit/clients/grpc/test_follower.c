@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
-#include "proto/receipt.h"
+#include "proto/proto.h"
 #include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/unit.h"
 
