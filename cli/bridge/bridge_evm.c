@@ -468,8 +468,8 @@ static void force_unpaid(struct session *session, struct bytes data, const char 
     session->is_sent = true;
     session->status = error_line_set(&session->error, ERR_IO,
                                      "its outcome is unknown: %s, so a transaction in it runs only "
-                                     "if it offers the fees of that "
-                                     "moment; ask a gateway for its receipt",
+                                     "if it offers the fees of that moment; ask a gateway for its "
+                                     "receipt",
                                      cause);
 }
 

@@ -19,7 +19,8 @@ uint64_t disk_free_bytes(const char *directory);
 /* Of the stores and the fetched history. It visits all their files. */
 uint64_t disk_stored_bytes(const char *directory);
 
-/* Sets the runtime's `main_folder`, and its `room_bytes`: the stored bytes and that volume's free space, or 0 if that is unknown. */
+/* Sets the runtime's `main_folder`, and its `room_bytes`: the stored bytes plus the free space in that folder, or 0 if that is
+ * unknown. It visits all stored files. */
 void disk_survey(struct runtime *runtime);
 
 /* Of the batch log: a node frees whole segments, so they are a small part of --retain-bytes and of the room. */
