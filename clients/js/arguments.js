@@ -30,6 +30,19 @@ export function durationArgument(name, value) {
   return value;
 }
 
+/** @template T
+ * @param {string} name @param {T} value */
+export function functionArgument(name, value) {
+  if (value !== undefined && typeof value !== "function") throw badArgument(name, "a function", value);
+  return value;
+}
+
+/** @param {unknown} value */
+export function signalArgument(value) {
+  if (value !== undefined && !(value instanceof AbortSignal)) throw badArgument("signal", "an AbortSignal", value);
+  return value;
+}
+
 /** Returns a copy, so that every resend has the same bytes.
  * @param {string} name @param {unknown} value */
 export function bytesArgument(name, value) {

@@ -1,10 +1,10 @@
 // The URLs of one network or rollup. A request goes to one after the other, until one answers or its time is over.
 
 import { Refused, Unreachable, sumUp } from "./errors.js";
-import { pause } from "./follow.js";
 import { Positions } from "./positions.js";
 import { INFO_PATH, RollupServer } from "./rollup_server.js";
 import { Origin } from "./server.js";
+import { pause } from "./time.js";
 
 const PAUSE_MS = 50; // doubles after each round of failures
 const PAUSE_MS_MAX = 1000;
@@ -58,8 +58,9 @@ export class Endpoints {
    * if all ask for a longer pause than is left.
    * @template T
    * @param {(server: Server, ms: number) => Promise<T>} attempt @param {number} waitMs
-   * @param {(failure: Error) => boolean} givesUp @returns {Promise<T>} */
-  async retry(attempt, waitMs, givesUp = isPermanent) {
+   * @param {(failure: Error) => boolean} givesUp
+   * @param {{ signal?: AbortSignal, onRetry?: (failure: Refused | Unreachable) => void }} watch @returns {Promise<T>} */
+  async retry(attempt, waitMs, givesUp = isPermanent, { signal, onRetry } = {}) {
     const end = Date.now() + waitMs;
     await this.choose();
     for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
@@ -77,8 +78,9 @@ export class Endpoints {
       }
       const askedMs = Math.min(...failures.map((failure) => (failure instanceof Refused && failure.retryAfterMs) || 0));
       const leftMs = end - Date.now();
-      if (failures.every(givesUp) || askedMs >= leftMs) throw sumUp(failures);
-      await pause(Math.min(Math.max(pauseMs, askedMs), leftMs));
+      if (failures.every(givesUp) || askedMs >= leftMs || signal?.aborted) throw sumUp(failures);
+      onRetry?.(sumUp(failures));
+      await pause(Math.min(Math.max(pauseMs, askedMs), leftMs), signal);
     }
   }
 }

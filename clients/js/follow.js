@@ -3,13 +3,13 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { DsnError, Refused, Unreachable, sumUp } from "./errors.js";
 import { Origin, blame } from "./server.js";
+import { pause } from "./time.js";
 
 const PREBLOCK_BYTES_MAX = 3 << 20; // of its batches: docs/reference/configuration.md#limits
+const RETRY_MS = 500;
 const STALE_MS = 15_000; // without a pre-block, after which another observer is asked: this one may have lost the members
 
 export const DIGEST = /^[0-9a-f]{64}$/;
-
-export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms || 500));
 
 /** Goes on behind the last one that was taken, wherever that is possible. Ends with an error when all observers still fail
  * `patienceMs` after the first failure, or when all say that what comes next is not kept any more, or that they have another chain.
@@ -40,7 +40,7 @@ export async function* follow(servers, after, digest, timeoutMs, patienceMs) {
     }
     const isGone = failures.every((failure) => failure instanceof Refused && [404, 409].includes(failure.status));
     if (failures.length === servers.length && (isGone || Date.now() >= deadline)) throw sumUp(failures);
-    await pause();
+    await pause(RETRY_MS);
   }
 }
 

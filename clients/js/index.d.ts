@@ -143,6 +143,13 @@ export class Rejected extends DsnError {
   transaction: Uint8Array;
 }
 
+/** The store has this id for a call with another action or sender. Nothing was signed. */
+export class IdInUse extends DsnError {
+  id: string;
+  action: string;
+  sender: string;
+}
+
 /** A rollup with wallet calls. One URL of an observer or sequencer is enough; the others are tried when it fails. Its reads
  * reflect every outcome that it has returned. docs/build/clients.md is the manual. */
 export class Rollup {
@@ -150,8 +157,16 @@ export class Rollup {
 
   info(options?: Wait): Promise<Info>;
 
-  /** Signs once, then `send`s. A call that failed in the application resolves too: check `status`. */
-  call(signer: Signer, action: string, options?: CallOptions & Wait): Promise<Outcome>;
+  /** Signs once, then `send`s. A call that failed in the application resolves too: check `status`. With an `id`, it can be
+   * repeated after any result or error, and is applied at most once. */
+  call(signer: Signer, action: string, options?: PaymentOptions): Promise<Outcome>;
+
+  /** This rollup's calls with an id whose final result the application has not been told, oldest first. */
+  pendingCalls(options?: Wait): Promise<PendingCall[]>;
+
+  /** Sends the stored call again unless it has run, and never signs. Resolves once it has an outcome, with `final` a final one, or
+   * can never run. Null if the store lacks the id. Throws `Unsure` after `waitMs`, and `Rejected` as `send` does. */
+  resumeCall(id: string, options?: { final?: boolean } & Wait): Promise<CallStatus | null>;
 
   /** A new call, for `send` or `force`. Store the bytes first if the program must survive a crash. */
   sign(signer: Signer, action: string, options?: CallOptions): Promise<Uint8Array>;
@@ -191,7 +206,8 @@ export class Rollup {
   /** A page of the outcomes that name an account, newest first. */
   history(account: string, options?: HistoryOptions): Promise<Page>;
 
-  /** Resolves when the stream is connected, so it misses no later call. */
+  /** Resolves when the stream is connected, so it misses no later call. It reconnects until it is closed. A new network at
+   * the URL ends it with `Refused` (409 wrong_rollup). */
   events(options?: EventOptions): Promise<Stream>;
 
   /** Sends the operation to L1 once. Resolves with the outcome of this payer's next deposit of this amount to this receiver. */
@@ -349,6 +365,39 @@ export interface RollupOptions {
   allowPendingUpgrade?: boolean;
   /** The tz address that pays on the local L1, without `tezos`. */
   localSource?: string;
+  /** Keeps the calls that have an id. The default in a browser is IndexedDB. Node.js has none: see `FileStore` in "dsn/file-store". */
+  store?: CallStore;
+  /** For how long an id is remembered after its call is final. The default is 30 days. */
+  storeKeepMs?: number;
+  /** With so many calls in the store, a new id is refused. The default is 100,000. */
+  storeCallsMax?: number;
+}
+
+/** Texts by key. Null stands for an absent one. */
+export interface CallStore {
+  get(key: string): Promise<string | null>;
+  /** Stores `next` only if the key has `expected`, and says whether it did. It must be atomic among all users of the store, and
+   * durable when it resolves. */
+  swap(key: string, expected: string | null, next: string | null): Promise<boolean>;
+  keys(): Promise<string[]>;
+}
+
+export interface PaymentOptions extends CallOptions, Wait {
+  /** 1 to 256 characters that name this payment, such as an order's number. */
+  id?: string;
+  /** Called before the signed call is sent. */
+  onSigned?: () => void;
+}
+
+export interface PendingCall {
+  id: string;
+  action: string;
+  sender: string;
+  transaction: Uint8Array;
+  /** When it was signed. */
+  created: number;
+  /** What `call` or `resumeCall` has last said about it. That was not final. */
+  last: "applied" | "failed" | "rejected" | null;
 }
 
 /** Of EIP-1193, such as `window.ethereum` or a viem client. */
@@ -396,8 +445,12 @@ export interface EventOptions {
   token?: string;
   /** A cursor or a pre-block's index. The default is the present. */
   after?: string | number;
-  /** The stream fails when no URL has answered for so long. The default is a minute. */
+  /** The stream fails when no URL has answered for so long. By default it never does. */
   patienceMs?: number;
+  /** Called at each change, from the first attempt on. */
+  onStatus?: (status: "online" | "offline", cause?: DsnError) => void;
+  /** Closes the stream, also before it is connected. */
+  signal?: AbortSignal;
 }
 
 export type Scheme = "tz1" | "tz2" | "tz3" | "ethereum";
@@ -562,6 +615,7 @@ export interface State {
 export interface Stream extends AsyncIterable<Update> {
   /** As `after`, it resumes behind the last update. */
   readonly cursor: string;
+  readonly status: "online" | "offline" | "closed";
   /** Ends the loop, also one that waits for an update. */
   close(): void;
 }

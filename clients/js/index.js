@@ -4,6 +4,7 @@ export { secretKeyOf } from "./keys.js";
 export { Network } from "./network.js";
 export { NodeReader } from "./node_reader.js";
 export { wasApplied } from "./outcome.js";
+export { IdInUse } from "./payments.js";
 export { ProofError, verifyProof } from "./proof.js";
 export { Rollup } from "./rollup.js";
 export { addressOf, wasDeclined } from "./signers.js";

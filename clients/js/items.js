@@ -2,7 +2,7 @@
 
 import { isFailure } from "./endpoints.js";
 import { Unreachable } from "./errors.js";
-import { pause } from "./follow.js";
+import { pause } from "./time.js";
 
 /** @typedef {import("./index.js").Outcome} Outcome */
 /** @typedef {NonNullable<import("./index.js").Info["bridge"]>} Log */

@@ -3,12 +3,14 @@
 import { bytesToHex, hexToBytes, randomBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Endpoints, isPermanent } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
-import { DIGEST, follow, pause } from "./follow.js";
+import { DIGEST, follow } from "./follow.js";
 import { Handovers, joinPages } from "./handovers.js";
 import { ProofError, bare, checkNamespace, digestOf, verifyLinked } from "./proof.js";
 import { Origin, Server } from "./server.js";
+import { pause } from "./time.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
+const RESEND_MS = 500;
 const UNSURE_MAX = 10_000; // submissions that a Network can continue
 
 const isBytes = (value) => ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1;
@@ -113,7 +115,7 @@ export class Network {
       if (!(answer instanceof Refused)) return answer;
       const mayPass = answer.status === 429 || answer.code === "stale_ticket";
       if (!mayPass || Date.now() + (answer.retryAfterMs ?? 0) > end) throw answer;
-      await pause(answer.retryAfterMs);
+      await pause(answer.retryAfterMs || RESEND_MS);
     }
   }
 
@@ -171,7 +173,7 @@ export class Network {
   /** A refusal now says nothing about the earlier copies, so only a receipt ends the doubt. */
   async #resend(sent, end, failure) {
     while (!failure || (!isPermanent(failure) && Date.now() + (failure.retryAfterMs ?? 0) < end)) {
-      if (failure) await pause(failure.retryAfterMs);
+      if (failure) await pause(failure.retryAfterMs || RESEND_MS);
       try {
         return await post(sent, end, this.timeoutMs);
       } catch (again) {

@@ -2,17 +2,19 @@
 
 import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./address.js";
-import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
+import { badArgument, bytesArgument, durationArgument, functionArgument, integerArgument, signalArgument, textArgument } from "./arguments.js";
+import { browserStore } from "./browser_store.js";
 import { NEVER, actionOf, encodeCall, isCall, normalized } from "./call.js";
-import { askCallStatus } from "./call_status.js";
+import { CallRecords } from "./call_records.js";
+import { FINAL_STATUSES, askCallStatus } from "./call_status.js";
 import { checkAnnouncements, checkBridge, checkHalt, checkPinned, checkRefund, checkWhitelist } from "./deposit_checks.js";
 import { RollupEndpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
-import { pause } from "./follow.js";
 import { ItemSearch } from "./items.js";
 import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
 import { inspectOrigination } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
+import { Payments } from "./payments.js";
 import { digestOf } from "./proof.js";
 import { checkAccount, checkAction, checkForced } from "./receivers.js";
 import { accountOf, addressOf } from "./signers.js";
@@ -20,11 +22,13 @@ import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
 import { TableRoutes, askState } from "./table_routes.js";
 import { Table, freshnessArgument, isLasting, stateNumber } from "./tables.js";
+import { pause } from "./time.js";
 import { AMOUNT_MAX, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
 
-/** @import { CallOptions, EventOptions, HistoryOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
+/** @import { CallOptions, EventOptions, HistoryOptions, Info, Outcome, PaymentOptions, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
 /** @import { Position } from "./positions.js" */
+/** @import { Account } from "./signers.js" */
 /** @import { Server } from "./server.js" */
 
 const WAIT_MS = 60_000;
@@ -39,6 +43,8 @@ const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 const BRIDGE_MUTEZ_MIN = 1_000_000; // of a deposit; also the fee of a forced transaction
 const FORCED_BYTES_MAX = 4000;
 const PAGE_OUTCOMES_MAX = 1000n;
+const STORE_KEEP_MS = 30 * 86_400_000;
+const STORE_CALLS_MAX = 100_000;
 /** A call gets these causes if it was made from an info that no longer holds. */
 const STALE_INFO_CAUSES = ["fee", "expired", "lifetime", "signature", "malformed"];
 
@@ -58,6 +64,22 @@ function callArgument(transaction) {
   return bytes;
 }
 
+/** Half a surrogate pair has no UTF-8, so two such ids could get one key.
+ * @param {unknown} id */
+const idArgument = (id) => textArgument("id", id, /^\P{Surrogate}{1,256}$/u, "a string of 1 to 256 characters");
+
+/** Null if there is no store.
+ * @param {RollupOptions} options */
+function recordsOf({ store = globalThis.indexedDB && browserStore, storeKeepMs = STORE_KEEP_MS, storeCallsMax = STORE_CALLS_MAX }) {
+  const callsMax = Number(integerArgument("storeCallsMax", storeCallsMax, 1n, SAFE_MAX));
+  durationArgument("storeKeepMs", storeKeepMs);
+  if (store === undefined) return null;
+  if ([store?.get, store?.swap, store?.keys].some((method) => typeof method !== "function")) {
+    throw badArgument("store", "a FileStore, or an object with get, swap and keys", store);
+  }
+  return new CallRecords(store, storeKeepMs, callsMax);
+}
+
 /** @param {Info} info */
 function bridgeOf({ bridge, wrapped }) {
   if (!bridge) throw new DsnError(`this rollup has no bridge${wrapped ? ": its wrapped kernel has its own contracts" : ""}`);
@@ -71,17 +93,18 @@ const isDepositOf = (receiver, token, amount) => ({ deposit }) =>
 /** A request with a query can wait at the server.
  * @template T
  * @param {Server} server @param {number} ms @param {string} path @param {import("./endpoints.js").Query | null} query
- * @param {(said: any) => T} read @param {Uint8Array} [body] @returns {Promise<T>} */
+ * @param {(said: any, history: string) => T} read @param {Uint8Array} [body] @returns {Promise<T>} */
 const ask = (server, ms, path, query, read, body) =>
   server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body);
 
 export class Rollup {
   #endpoints;
   #options;
+  #payments;
   #mayBeDev = false; // `dsn dev` can move its time, so its info is never reused
   /** @type {Map<Server, { history: string, item: number }>} */
   #itemsApplied = new Map();
-  /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
+  /** @type {{ time: number, waitMs: number | null, answer: Promise<{ info: Info, offsetMs: number }> } | null} `waitMs` is null once answered. */
   #recent = null;
   /** @type {Set<number>} The items that the running calls of deposit and force have taken as theirs. */
   #matched = new Set();
@@ -92,9 +115,17 @@ export class Rollup {
   constructor(urls, options = {}) {
     const list = [urls].flat().map((url) => textArgument("url", url, /^\s*https?:\/\/./i, "http://HOST:PORT or https://HOST:PORT"));
     if (list.length === 0) throw new TypeError("expected the URL of at least one observer or sequencer");
-    const timeoutMs = Number(integerArgument("timeoutMs", options.timeoutMs ?? 15_000, 1n, 2n ** 31n - 1n));
+    const { timeoutMs = 15_000 } = options;
+    if (durationArgument("timeoutMs", timeoutMs) === 0) throw badArgument("timeoutMs", "more than 0", timeoutMs);
     this.#endpoints = new RollupEndpoints(list, options.token, timeoutMs, options.address);
     this.#options = { ...options };
+    const records = recordsOf(options);
+    this.#payments = records && new Payments(records, {
+      address: async (waitMs) => this.#endpoints.rollup.name ?? (await this.#recentInfo(waitMs)).info.address,
+      history: (waitMs) => this.#ask("/v1/rollup", null, (said, history) => (readInfo(said).rewinds === undefined && history) || null, waitMs),
+      send: (transaction, waitMs) => this.send(transaction, { waitMs }),
+      status: (transaction, waitMs) => askCallStatus(this.#endpoints, transaction, waitMs, [...FINAL_STATUSES, "pending"]),
+    });
   }
 
   /** @param {Wait} options */
@@ -110,8 +141,7 @@ export class Rollup {
 
   /** @param {Signer} signer @param {string} action @param {CallOptions} options */
   async sign(signer, action, options = {}) {
-    const { call, account } = await this.#prepare(signer, action, options);
-    return encodeCall(call, account, normalized(account.scheme, await account.sign(call)));
+    return this.#sign(signer, await accountOf(signer), action, options, INFO_WAIT_MS);
   }
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
@@ -127,21 +157,40 @@ export class Rollup {
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
   async callStatus(transaction, { waitMs = WAIT_MS } = {}) {
-    const status = await askCallStatus(this.#endpoints, callArgument(transaction), durationArgument("waitMs", waitMs));
+    const { status } = await askCallStatus(this.#endpoints, callArgument(transaction), durationArgument("waitMs", waitMs));
     if (status.outcome) this.#checkInfo(status.outcome);
     return status;
   }
 
-  /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
-  async call(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
+  /** @param {Signer} signer @param {string} action @param {PaymentOptions} options */
+  async call(signer, action, { waitMs = WAIT_MS, onSigned, ...options } = {}) {
     durationArgument("waitMs", waitMs);
-    return this.send(await this.sign(signer, action, options), { waitMs });
+    functionArgument("onSigned", onSigned);
+    const account = await accountOf(signer);
+    const sign = (/** @type {number} */ leftMs) => this.#sign(signer, account, action, options, leftMs);
+    if (!("id" in options)) { // an id that is undefined by mistake must not turn the protection off
+      const transaction = await sign(waitMs);
+      onSigned?.();
+      return this.send(transaction, { waitMs });
+    }
+    if (options.expires === "never") throw badArgument("expires", "a Date for a call with an id", options.expires);
+    return this.#needPayments().call(idArgument(options.id), { sender: account.address, action, sign, onSigned }, waitMs);
+  }
+
+  /** @param {Wait} options */
+  async pendingCalls({ waitMs = WAIT_MS } = {}) {
+    return this.#needPayments().pending(durationArgument("waitMs", waitMs));
+  }
+
+  /** @param {string} id @param {{ final?: boolean } & Wait} options */
+  async resumeCall(id, { final = false, waitMs = WAIT_MS } = {}) {
+    return this.#needPayments().resume(idArgument(id), final, durationArgument("waitMs", waitMs));
   }
 
   /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
   async dryRun(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
-    const { call, account } = await this.#prepare(signer, action, options);
-    const body = encodeCall(call, account);
+    const account = await accountOf(signer);
+    const body = encodeCall(await this.#prepare(signer, account, action, options, durationArgument("waitMs", waitMs)), account);
     return this.#checkInfo(await this.#readState((server, ms, { history, preblock }) =>
       ask(server, ms, "/v1/dry-run", { after: preblock, history: history || undefined }, (said) => readOutcome(said.outcome), body),
     freshnessArgument({ waitMs })));
@@ -216,11 +265,12 @@ export class Rollup {
   }
 
   /** @param {EventOptions} options */
-  async events({ account, event, kind, token, after, patienceMs = WAIT_MS } = {}) {
+  async events({ account, event, kind, token, after, patienceMs = Infinity, signal, onStatus } = {}) {
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
-    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, durationArgument("patienceMs", patienceMs)).connect();
+    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, { patienceMs: durationArgument("patienceMs", patienceMs),
+      signal: signalArgument(signal), onStatus: functionArgument("onStatus", onStatus) }).connect();
   }
 
   // ---- the bridge -------------------------------------------------------------------------------
@@ -298,7 +348,7 @@ export class Rollup {
   // ---- private ----------------------------------------------------------------------------------
 
   /** @template T
-   * @param {string} path @param {import("./endpoints.js").Query | null} query @param {(said: any) => T} read
+   * @param {string} path @param {import("./endpoints.js").Query | null} query @param {(said: any, history: string) => T} read
    * @param {number} waitMs @param {Uint8Array} [body] @returns {Promise<T>} */
   #ask(path, query, read, waitMs, body) {
     /** @param {Error} failure */
@@ -334,22 +384,33 @@ export class Rollup {
     return outcome;
   }
 
-  /** Concurrent calls share one request. `offsetMs` is the sequencer's clock less ours. */
-  #recentInfo() {
-    if (!this.#recent || this.#mayBeDev || Math.abs(Date.now() - this.#recent.time) > INFO_AGE_MS_MAX) {
-      const answer = this.info().then((info) => ({ info, offsetMs: info.time_ms - Date.now() }));
-      answer.catch(() => (this.#recent = null));
-      this.#recent = { time: Date.now(), answer };
-    }
-    return this.#recent.answer;
+  /** Concurrent calls that wait equally long share one request. `offsetMs` is the sequencer's clock less ours. */
+  #recentInfo(waitMs = INFO_WAIT_MS) {
+    const known = this.#recent;
+    const isUsable = known?.waitMs === null ? Math.abs(Date.now() - known.time) <= INFO_AGE_MS_MAX : known?.waitMs === waitMs;
+    if (known && isUsable && !this.#mayBeDev) return known.answer;
+    const answer = this.info({ waitMs }).then((info) => ({ info, offsetMs: info.time_ms - Date.now() }));
+    const recent = (this.#recent = { time: 0, waitMs, answer });
+    answer.then(() => Object.assign(recent, { time: Date.now(), waitMs: null }), () => (this.#recent = null));
+    return answer;
   }
 
-  /** @param {Signer} signer @param {string} action @param {CallOptions} options */
-  async #prepare(signer, action, { maxFee, expires }) {
+  #needPayments() {
+    if (this.#payments) return this.#payments;
+    throw new TypeError('a call with an id needs the option `store` of Rollup, such as new FileStore(folder) from "dsn/file-store"');
+  }
+
+  /** @param {Signer} signer @param {Account} account @param {string} action @param {CallOptions} options @param {number} waitMs */
+  async #sign(signer, account, action, options, waitMs) {
+    const call = await this.#prepare(signer, account, action, options, waitMs);
+    return encodeCall(call, account, normalized(account.scheme, await account.sign(call)));
+  }
+
+  /** @param {Signer} signer @param {Account} account @param {string} action @param {CallOptions} options @param {number} waitMs */
+  async #prepare(signer, account, action, { maxFee, expires }, waitMs) {
     textArgument("action", action, /^[ -~]{1,2048}$/, "1 to 2048 printable ASCII characters");
-    const account = await accountOf(signer);
-    if (this.#recent && !this.#mayBeDev && !(await this.#recentInfo()).info.wallets.includes(account.scheme)) this.#recent = null;
-    const { info, offsetMs } = await this.#recentInfo();
+    if (this.#recent && !this.#mayBeDev && !(await this.#recentInfo(waitMs)).info.wallets.includes(account.scheme)) this.#recent = null;
+    const { info, offsetMs } = await this.#recentInfo(waitMs);
     if (!info.wallets.includes(account.scheme)) {
       throw new DsnError(`this rollup accepts ${info.wallets.join(", ") || "no wallets"}, but the signer is ${account.scheme}`);
     }
@@ -361,7 +422,7 @@ export class Rollup {
     const price = BigInt(info.fees.call) + BigInt(info.fees.byte) * BigInt(encodeCall(call, account).length) +
       BigInt(info.fees.million_steps) * DEFAULT_MILLION_STEPS + BigInt(info.surcharges[account.scheme] ?? 0);
     call.maxFee = integerArgument("maxFee", maxFee ?? price, 0n, U64_MAX);
-    return { call, account };
+    return call;
   }
 
   async #findNode() {

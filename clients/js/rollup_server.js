@@ -25,11 +25,11 @@ export class RollupServer extends Server {
   }
 
   /** @template T
-   * @param {string} path @param {(said: any) => T} read @param {number} ms @param {Uint8Array} [body] @returns {Promise<T>} */
+   * @param {string} path @param {(said: any, history: string) => T} read @param {number} ms @param {Uint8Array} [body] @returns {Promise<T>} */
   call(path, read, ms, body) {
-    const readInfo = (/** @type {any} */ said) => {
+    const readInfo = (/** @type {any} */ said, /** @type {string} */ history) => {
       this.#rollup.check(this.url + path, readAddress(said.address));
-      return read(said);
+      return read(said, history);
     };
     return super.call(path, path === INFO_PATH ? readInfo : read, ms, body);
   }

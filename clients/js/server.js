@@ -2,6 +2,7 @@
 
 import { DsnError, Refused, Unreachable } from "./errors.js";
 import { Session } from "./session.js";
+import { schedule } from "./time.js";
 
 // The longest answers are a proof with a whole batch and a page of transactions: less than 3 MB both.
 const ANSWER_CHARS_MAX = 1 << 22;
@@ -19,17 +20,16 @@ export function blame(where, error) {
 class Deadline {
   constructor(ms) {
     this.controller = new AbortController();
-    this.ms = ms;
     this.start(ms);
   }
 
   start(ms) {
     this.stop();
-    this.timer = setTimeout(() => this.controller.abort(new Error("no whole answer in time")), ms);
+    this.cancel = schedule(() => this.controller.abort(new Error("no whole answer in time")), ms);
   }
 
   stop() {
-    clearTimeout(this.timer);
+    this.cancel?.();
   }
 
   /** Closes what is still open. */
@@ -187,13 +187,13 @@ export class Server {
     }
   }
 
-  /** What `read` makes of the answer's JSON. */
+  /** What `read` makes of the answer's JSON and history. */
   call(path, read, ms, body) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
     const attempt = (leftMs) => this.within(path, leftMs, async (deadline) => {
       const { pieces, history } = await this.open(path, deadline, body);
       const said = await readJson(pieces, limit);
-      const result = read(said);
+      const result = read(said, history);
       this.noteAnswer(path, said, history);
       return result;
     });

@@ -1,28 +1,37 @@
-// The stream of outcomes. It resumes after its last event, at whichever endpoint answers. If the committee was replaced, it
-// gives a gap, and then all outcomes of the new chain.
+// The stream of outcomes. It resumes after its last event, at whichever endpoint answers, until it is closed. If the committee was
+// replaced, it gives a gap, and then all outcomes of the new chain.
 
 import { isFailure, isPermanent, withQuery } from "./endpoints.js";
 import { Refused, Unreachable } from "./errors.js";
-import { pause } from "./follow.js";
 import { readOutcome } from "./outcome.js";
 import { blame } from "./server.js";
+import { pause } from "./time.js";
 
-/** @typedef {import("./index.js").Outcome} Outcome */
 /** @typedef {import("./index.js").Update} Update */
+/** @typedef {{ patienceMs: number, signal?: AbortSignal, onStatus?: import("./index.js").EventOptions["onStatus"] }} Options */
 
 const SILENCE_MS = 15_000; // three of the sequencer's heartbeats
-const RECONNECT_MS = 100;
-const UPDATES = ["optimistic", "changed", "final", "gap"];
+const RECONNECT_MS = 50; // doubles while connections break after their first event
+const RECONNECT_MS_MAX = 1000;
+const UPDATES = ["optimistic", "changed", "final"];
+
+/** An answer that names no rollup may be a proxy's, which has none behind it for now.
+ * @param {Error} failure */
+const isIncurable = (failure) => isPermanent(failure) && !(failure instanceof Refused && failure.code === "no_rollup");
 
 export class Stream {
   cursor;
+  /** @type {"online" | "offline" | null} Null until the first attempt has ended. */
+  #status = null;
   #endpoints;
   #filters;
-  #patienceMs;
+  #options;
   #history = ""; // of the connection
   /** @type {Set<string>} A server that lags may still serve one of these histories. */
   #left = new Set();
   #closing = new AbortController();
+  #onAbort = () => this.close();
+  #reconnectMs = RECONNECT_MS;
   /** @type {AsyncGenerator<any[]> | null} */
   #events = null;
   /** @type {import("./server.js").Server | null} */
@@ -31,21 +40,41 @@ export class Stream {
   #first = [];
 
   /** @param {import("./endpoints.js").RollupEndpoints} endpoints @param {import("./endpoints.js").Query} filters
-   * @param {string} cursor @param {number} patienceMs */
-  constructor(endpoints, filters, cursor, patienceMs) {
+   * @param {string} cursor @param {Options} options */
+  constructor(endpoints, filters, cursor, options) {
     this.cursor = cursor;
     this.#endpoints = endpoints;
     this.#filters = filters;
-    this.#patienceMs = patienceMs;
+    this.#options = options;
+    options.signal?.addEventListener("abort", this.#onAbort);
+    if (options.signal?.aborted) this.close();
+  }
+
+  get status() {
+    return this.#closing.signal.aborted ? "closed" : (this.#status ?? "offline");
   }
 
   async connect() {
     const { signal } = this.#closing;
-    this.#first = await this.#endpoints.retry((server) => this.#resume(server), this.#patienceMs,
-      (failure) => signal.aborted || isPermanent(failure));
-    const [name, , id] = this.#first[0] ?? [];
-    if (name === "head" && id) this.cursor = id;
+    try {
+      this.#first = await this.#endpoints.retry((server) => this.#resume(server), this.#options.patienceMs, isIncurable,
+        { signal, onRetry: (failure) => this.#report("offline", failure) });
+      const [name, , id] = this.#first[0] ?? [];
+      if (name === "head" && id) this.cursor = id;
+      this.#report("online");
+    } catch (error) {
+      if (signal.aborted) return this;
+      this.close();
+      throw error;
+    }
     return this;
+  }
+
+  /** @param {"online" | "offline"} status @param {Refused | Unreachable} [cause] */
+  #report(status, cause) {
+    if (status === this.#status || this.#closing.signal.aborted) return;
+    this.#status = status;
+    this.#options.onStatus?.(status, cause);
   }
 
   /** @param {import("./server.js").Server} server */
@@ -67,57 +96,62 @@ export class Stream {
     const { signal } = this.#closing;
     if (signal.aborted) throw new Unreachable("the stream is closed");
     this.#server = server;
-    this.#events = server.events(withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined }), SILENCE_MS, signal);
+    this.#events = readEvents(server, withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined }), signal);
     const first = (await this.#events.next()).value;
     this.#history = first[3];
     return first;
   }
 
   close() {
+    this.#options.signal?.removeEventListener("abort", this.#onAbort);
     this.#closing.abort();
   }
 
   /** @returns {AsyncGenerator<Update, void, void>} */
   async *[Symbol.asyncIterator]() {
-    const { signal } = this.#closing;
     try {
-      while (!signal.aborted) {
-        const [name, data, id] = await this.#read();
-        if (signal.aborted) return;
-        const outcome = UPDATES.includes(name) && name !== "gap" ? readUpdate(data) : null;
+      for (let event; (event = await this.#read()) && !this.#closing.signal.aborted; ) {
+        const [name, outcome, id] = event;
         this.cursor = id || this.cursor;
         if (outcome) this.#endpoints.positions.note(this.#history, outcome);
-        if (UPDATES.includes(name)) yield /** @type {Update} */ ({ name, outcome, cursor: this.cursor });
+        if (outcome || name === "gap") yield { name, outcome, cursor: this.cursor };
       }
-    } catch (error) {
-      if (!signal.aborted) throw error;
     } finally {
       this.close();
     }
   }
 
-  /** @returns {Promise<any[]>} The next [name, data, id]. */
+  /** @returns {Promise<any[] | undefined>} The next [name, outcome, id], unless it is closed. */
   async #read() {
-    while (this.#first.length === 0) {
+    const { signal } = this.#closing;
+    while (this.#first.length === 0 && !signal.aborted) {
+      const began = performance.now();
       try {
         const event = (await this.#events?.next())?.value;
+        this.#reconnectMs = RECONNECT_MS;
         if (event?.[0] !== "head" || (await this.#endpoints.choose()) === this.#server) return event;
         await this.#events?.return(undefined);
       } catch (failure) {
-        if (!isFailure(failure) || this.#closing.signal.aborted) throw failure;
+        if (!isFailure(failure)) throw failure;
+        // A connection that is replaced at once is no outage, but a silence has been one.
+        if (performance.now() - began >= SILENCE_MS - 1) this.#report("offline", failure);
       }
-      await pause(RECONNECT_MS);
+      await pause(this.#reconnectMs, signal);
+      this.#reconnectMs = Math.min(2 * this.#reconnectMs, RECONNECT_MS_MAX);
       await this.connect();
     }
-    return /** @type {any[]} */ (this.#first.shift());
+    return this.#first.shift();
   }
 }
 
-/** @param {unknown} data */
-function readUpdate(data) {
+/** [name, outcome, id, history] of each event. It ends only with an error.
+ * @param {import("./server.js").Server} server @param {string} path @param {AbortSignal} signal */
+async function* readEvents(server, path, signal) {
   try {
-    return readOutcome(data);
+    for await (const [name, data, id, history] of server.events(path, SILENCE_MS, signal)) {
+      yield [name, UPDATES.includes(name) ? readOutcome(data) : null, id, history];
+    }
   } catch (error) {
-    throw blame("the stream of /v1/outcomes", error);
+    throw blame(server.url + path, error);
   }
 }

@@ -43,6 +43,7 @@ foreach language, names : {
     'dsn/positions.py', 'dsn/rollup.py',
     'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
   'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js',
+    'browser_store.js', 'call_records.js', 'file_store.d.ts', 'file_store.js', 'payments.js', 'time.js',
     'call_status.js', 'keys.js', 'receivers.js',
     'fields.js', 'node_reader.js', 'stored_tables.js', 'table_routes.js', 'tables.js',
     'deposit_checks.js', 'handovers.js',

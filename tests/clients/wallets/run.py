@@ -25,6 +25,7 @@ def main(folder):
     for path in [*VECTORS.values(), ROOT / "tests/clients/receivers.json", ROOT / "tests/clients/keys.json",
                  ROOT / "tests/clients/retry_cases.json", *CONTRACTS.values()]:
         shutil.copy(path, folder)
+    shutil.copytree(ROOT / "tests/golden/call_store_v1", folder / "call_store_v1", dirs_exist_ok=True)
     (folder / "originations.json").write_bytes(lzma.decompress(ORIGINATIONS.read_bytes()))
     for version, path in VECTORS.items():
         if subprocess.check_output(["node", "make_vectors.js", version], cwd=folder) != path.read_bytes():
