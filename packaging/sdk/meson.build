@@ -36,6 +36,7 @@ client_archives = []
 foreach language, names : {
   'python': ['pyproject.toml', 'dsn/__init__.py', 'dsn/errors.py', 'dsn/follow.py', 'dsn/network.py', 'dsn/proof.py',
     'dsn/py.typed', 'dsn/server.py', 'dsn/session.py',
+    'dsn/call_records.py', 'dsn/call_store.py', 'dsn/connections.py', 'dsn/payments.py', 'dsn/stop.py',
     'dsn/call_status.py', 'dsn/checksum.py', 'dsn/keys.py', 'dsn/receivers.py',
     'dsn/fields.py', 'dsn/node_reader.py', 'dsn/stored_tables.py', 'dsn/table_routes.py', 'dsn/tables.py',
     'dsn/deposit_checks.py', 'dsn/handovers.py',

@@ -23,22 +23,16 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.clients.answers import CONTRACT, INFO, VECTORS, outcome
 from tests.lib.package import ROOT
 
 import dsn  # isort: skip
 
 DSN = sys.argv.pop(1)
-VECTORS = json.loads((ROOT / "tests/golden/wallet_calls_v1.json").read_text())
 VECTORS_V2 = json.loads((ROOT / "tests/golden/wallet_calls_v2.json").read_text())
 ALICE = VECTORS["calls"][0]
 SIGNER = dsn.TezosSigner(ALICE["secret_key"])
 SIGNED = bytes.fromhex(ALICE["transaction"])
-CONTRACT = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
-INFO = {"address": VECTORS["rollup"], "preblock": 1, "finalized": 0, "time_ms": 1798481400000, "outcomes": True,
-        "wallets": ["tz1"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
-        "surcharges": {"tz1": "0"}, "call_versions": [1, 2], "announcements": [], "halt": None,
-        "bridge": {"contract": CONTRACT, "items": 0, "final_items": 0, "level": 1, "applied": 0, "locked": "0",
-                   "withdrawals": 0, "tokens": [], "refunds_all_accounts": True}}
 PINNED = {"address": INFO["address"], "bridge": CONTRACT}
 TZA = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU"
 ORIGINATIONS = json.loads(lzma.decompress((ROOT / "tests/golden/originations.json.xz").read_bytes()))
@@ -48,13 +42,6 @@ TOKEN = f"{CONTRACT}:7"
 HANG_UP = 0, None
 UNCERTAIN = 504, {"code": "uncertain", "message": "no answer"}
 BUSY = 429, {"code": "busy", "message": "busy"}
-
-
-def outcome(**fields):
-    return {"id": "00", "kind": "transaction", "status": "applied", "cause": "none", "reason": None,
-            "finality": "optimistic", "preblock": 7, "position": 0, "hash": None, "item": None, "sender": None,
-            "action": None, "fee": "1", "steps": 1, "events": [], "debug": [], "deposit": None, "withdrawals": [],
-            "truncated": False} | fields
 
 
 def ordered(**fields):

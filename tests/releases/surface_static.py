@@ -171,7 +171,7 @@ def python_calls(source):
         elif isinstance(node, ast.FunctionDef) and not re.match("_[a-z]", node.name):
             yield from (f"{prefix}{node.name}({form})" for form in call_forms(node.args))
         elif isinstance(node, ast.ClassDef):
-            bases = [defined[name] for name in map(ast.unparse, node.bases) if name in defined]
+            bases = [defined[name] for base in node.bases if (name := ast.unparse(base).split("[")[0]) in defined]
             for member in [member for each in (*bases, node) for member in each.body]:
                 yield from walk(member, f"{prefix}{node.name}.")
             if any("dataclass" in ast.unparse(each) for each in node.decorator_list):

@@ -6,6 +6,7 @@ from dsn.address import address_bytes, address_text
 from dsn.bridge import WithdrawalStatus
 from dsn.call import NEVER, Call, Signer, address_of, transaction_hash
 from dsn.call_status import CallStatus
+from dsn.call_store import CallStore
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.fields import Field
 from dsn.follow import PreBlock
@@ -13,6 +14,7 @@ from dsn.network import Level, Network, Place, Receipt, Transaction
 from dsn.node_reader import NodeReader
 from dsn.origination import Origination
 from dsn.outcome import Announcement, Deposit, Event, Fees, Halt, Info, Outcome, Page, State, Timer, Withdrawal
+from dsn.payments import IdInUse, PendingCall
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
@@ -25,6 +27,7 @@ __all__ = [
     "Announcement",
     "Call",
     "CallStatus",
+    "CallStore",
     "Deposit",
     "Error",
     "EthereumSigner",
@@ -32,6 +35,7 @@ __all__ = [
     "Fees",
     "Field",
     "Halt",
+    "IdInUse",
     "Info",
     "Level",
     "NEVER",
@@ -40,6 +44,7 @@ __all__ = [
     "Origination",
     "Outcome",
     "Page",
+    "PendingCall",
     "Place",
     "PreBlock",
     "ProofError",

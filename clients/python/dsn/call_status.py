@@ -11,6 +11,8 @@ from dsn.errors import Error, Refused, Unreachable
 from dsn.outcome import Outcome, read_outcome
 from dsn.server import Server
 
+FINAL_STATUSES = ("applied", "failed", "never")
+
 
 @dataclass(frozen=True)
 class CallStatus:
@@ -22,6 +24,13 @@ class CallStatus:
     def may_sign_again(self) -> bool:
         """The call had no effect but a fee, and no copy of it can have one."""
         return self.status in ("failed", "never")
+
+
+@dataclass(frozen=True)
+class Answer:
+    status: CallStatus
+    history: str | None  # in which it holds; None: in every one
+    outcome_json: Any = None
 
 
 class Undecided(Unreachable):
@@ -47,16 +56,20 @@ def read_call_status(said: Any, name: str) -> CallStatus:
     return CallStatus(said["status"], str(said["message"]), outcome)
 
 
-def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> CallStatus:
+def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float,
+                    enough: tuple[str, ...] = FINAL_STATUSES) -> Answer:
+    """`enough` has the statuses that end the wait."""
     name = transaction_hash(transaction)
-    undecided: dict[Server, CallStatus] = {}  # each server's last answer
+    undecided: dict[Server, Answer] = {}  # each server's last answer
 
-    def attempt(server: Server, seconds: float) -> CallStatus:
-        answer = server.call("/v1/call-status", lambda said: read_call_status(said, name), seconds, transaction)
-        if answer.status not in ("pending", "unknown"):
+    def attempt(server: Server, seconds: float) -> Answer:
+        (status, outcome), history = server.call_in_history(
+            "/v1/call-status", lambda said: (read_call_status(said, name), said["outcome"]), seconds, transaction)
+        answer = Answer(status, history, outcome)
+        if status.status in enough:
             return answer
         undecided[server] = answer
-        raise Undecided(answer)
+        raise Undecided(status)
 
     def gives_up(failure: Error) -> bool:
         if isinstance(failure, Undecided):
@@ -67,6 +80,6 @@ def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> Ca
         return endpoints.retry(attempt, wait, gives_up)
     except (Refused, Unreachable) as failure:
         if undecided:
-            return max(undecided.values(), key=lambda answer: answer.status == "pending")
+            return max(undecided.values(), key=lambda answer: answer.status.status == "pending")
         failure.transaction = transaction
         raise

@@ -12,6 +12,7 @@ from dsn.errors import Error, Refused, Unreachable, sum_up
 from dsn.positions import Positions
 from dsn.rollup_server import INFO_PATH, RollupServer
 from dsn.server import Origin, Server
+from dsn.stop import pause
 
 T = TypeVar("T")
 
@@ -29,7 +30,7 @@ def is_permanent(failure: Error) -> bool:
 
 def server_wait_ms(seconds: float) -> int:
     """The server ends its wait before an exchange of `seconds` times out."""
-    return max(1, min(int(seconds * 700), SERVER_WAIT_MS_MAX))
+    return max(1, int(min(seconds * 700, SERVER_WAIT_MS_MAX)))
 
 
 class Endpoints:
@@ -47,28 +48,33 @@ class Endpoints:
         return self.servers[self.preferred]
 
     def retry(self, attempt: Callable[[Server, float], T], wait: float,
-              gives_up: Callable[[Error], bool] = is_permanent) -> T:
-        """`attempt` gets a server and its seconds. Each server is tried at least once. A round of failures ends the
-        retries before `wait` if `gives_up` holds for all of them, or if all ask for a longer pause than is left."""
-        end, pause = time.monotonic() + wait, PAUSE_SECONDS
+              gives_up: Callable[[Error], bool] = is_permanent, on_retry: Callable[[Error], object] | None = None) -> T:
+        """`attempt` gets a server and its seconds. Each server is tried at least once, and not again before its
+        Retry-After. A round of failures ends the retries before `wait` if `gives_up` holds for all of them, or if all
+        ask for a longer pause than is left."""
+        end, backoff = time.monotonic() + wait, PAUSE_SECONDS
+        failures: dict[int, Error] = {}
+        due: dict[int, float] = {}
         self.choose()
         while True:
-            failures: list[Error] = []
             for index in self._in_order():
+                if due.get(index, 0.0) > time.monotonic():
+                    continue
                 seconds = min(self.timeout, max(end - time.monotonic(), ATTEMPT_SECONDS_MIN) if wait else self.timeout)
                 try:
                     result = attempt(self.servers[index], seconds)
                 except (Refused, Unreachable) as failure:
-                    failures.append(failure)
+                    failures[index], due[index] = failure, time.monotonic() + (failure.retry_after or 0)
                 else:
                     self.preferred = 0 if self._keeps_order else index
                     return result
-            asked = min((failure.retry_after or 0) if isinstance(failure, Refused) else 0 for failure in failures)
-            left = end - time.monotonic()
-            if all(map(gives_up, failures)) or asked >= left:
-                raise sum_up(failures)
-            time.sleep(min(max(pause, asked), left))
-            pause = min(2 * pause, PAUSE_SECONDS_MAX)
+            summary, now, earliest = sum_up(list(failures.values())), time.monotonic(), min(due.values())
+            if all(map(gives_up, failures.values())) or max(earliest, now) >= end:
+                raise summary
+            if on_retry:
+                on_retry(summary)
+            pause(min(max(backoff, earliest - now), end - now))
+            backoff = min(2 * backoff, PAUSE_SECONDS_MAX)
 
     def _in_order(self) -> list[int]:
         first = self.preferred

@@ -1,6 +1,6 @@
 """What can go wrong with a call. What is wrong with a proof is a ProofError."""
 
-from typing import Any, Optional, Sequence
+from typing import Any, Optional, Sequence, Tuple
 
 
 class Error(Exception):
@@ -8,11 +8,16 @@ class Error(Exception):
 
     transaction: Optional[bytes] = None  # the signed call that a Rollup was sending: it is safe to send these bytes again
 
+    def __reduce__(self) -> Tuple[Any, ...]:
+        """For pickle, which would call __init__ with the message alone. An error can then leave a worker process."""
+        return type(self).__new__, (type(self), *self.args), self.__dict__
+
 
 class Unreachable(Error):
     """No answer, or none that makes sense: says from where, and why."""
 
     status = 0  # of an error page that is not an observer's
+    retry_after: Optional[float] = None  # the seconds that such a page asked to wait
 
 
 class Refused(Error):

@@ -5,10 +5,11 @@ import re
 import time
 from binascii import unhexlify
 from dataclasses import dataclass
-from typing import Any, Iterator, List, Optional, Sequence, Union
+from typing import Any, Generator, Iterator, List, Optional, Sequence, Union
 
-from dsn.errors import Error, Refused, Unreachable, sum_up
+from dsn.errors import Refused, Unreachable, sum_up
 from dsn.server import Origin, Server, blame
+from dsn.stop import pause
 
 PREBLOCK_BYTES_MAX = 3 << 20  # of its batches: docs/reference/configuration.md#limits
 PAUSE_SECONDS = 0.5
@@ -25,14 +26,14 @@ class PreBlock:
 
 
 def follow(servers: Sequence[Server], after: int, digest: Optional[str], timeout: float,
-           patience: float) -> Iterator[PreBlock]:
+           patience: float) -> Generator[PreBlock, None, None]:
     """Goes on behind the last one that was taken, wherever that is possible. Ends with an Error when all observers still fail
     `patience` seconds after the first failure, or when all say that what comes next is not kept any more, or
     that they have another chain. `digest` is that of pre-block `after`, if it is known."""
     deadline: Optional[float] = None  # set by a failure, cleared by a stream that works
     chain = Origin("chain")
     while True:
-        failures: List[Error] = []
+        failures: List[Union[Refused, Unreachable]] = []
         for server in servers:
             if after == 0:  # the beginning is in every chain
                 chain.known.clear()
@@ -53,7 +54,8 @@ def follow(servers: Sequence[Server], after: int, digest: Optional[str], timeout
         is_late = deadline is not None and time.monotonic() >= deadline
         if len(failures) == len(servers) and (is_gone or is_late):
             raise sum_up(failures)
-        time.sleep(PAUSE_SECONDS)
+        asked = min(failure.retry_after or 0 for failure in failures) if len(failures) == len(servers) else 0
+        pause(max(PAUSE_SECONDS, min(asked, (deadline or 0) - time.monotonic())))
 
 
 def follow_one(server: Server, chain: Origin, after: int, digest: Optional[str], timeout: float,

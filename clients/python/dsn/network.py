@@ -1,13 +1,14 @@
 """A DSN network, through its observers."""
 
 import hashlib
+import math
 import re
 import time
 from binascii import unhexlify
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple, TypeVar, Union
+from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar, Union
 
 from dsn.endpoints import Endpoints, is_permanent
 from dsn.errors import Refused, Unreachable, Unsure
@@ -15,6 +16,7 @@ from dsn.follow import DIGEST, PAUSE_SECONDS, PreBlock, follow
 from dsn.handovers import Handovers, join_pages, newest_epoch
 from dsn.proof import Document, Lineage, ProofError, Proven, check_namespace, verify_with
 from dsn.server import Origin, Server
+from dsn.stop import Endless, pause
 
 T = TypeVar("T")
 
@@ -89,7 +91,7 @@ class Network:
             may_pass = answer.status == 429 or answer.code == "stale_ticket"
             if not may_pass or time.monotonic() + (answer.retry_after or 0) > end:
                 raise answer
-            time.sleep(answer.retry_after or PAUSE_SECONDS)
+            pause(answer.retry_after or PAUSE_SECONDS)
 
     def find(self, name: str, wait: float = 0.0, *, after: int = 0, position: int = 0) -> Transaction:
         """By its hash, with its places in the pre-blocks after index `after`; in the first of those, from `position` on. Refused
@@ -138,15 +140,16 @@ class Network:
             raise ProofError(f"a proof for pre-block {proven.preblock}, expected one after {after}")
         return proven
 
-    def follow(self, after: int = 0, patience: float = 60.0, *, digest: Optional[str] = None) -> Iterator[PreBlock]:
+    def follow(self, after: int = 0, patience: float = 60.0, *, digest: Optional[str] = None) -> Endless[PreBlock]:
         """Every pre-block behind the one with index `after`, each once, and then the new ones as they come; it does not end by
         itself. While observers fail it goes on with others: an Error when all did for `patience` seconds. Refused
-        (409 wrong_chain) when their chain lacks the last pre-block given, or pre-block `after` with this `digest`."""
+        (409 wrong_chain) when their chain lacks the last pre-block given, or pre-block `after` with this `digest`.
+        Any thread can close() it."""
         check_index("after", after)
         check_seconds("patience", patience)
         if digest is not None and not (after > 0 and isinstance(digest, str) and re.fullmatch(DIGEST, digest)):
             raise ValueError(f"digest: expected the 64 hex digits of pre-block `after`, got {digest!r:.70}")
-        return follow(self.servers, after, digest, self.timeout, patience)
+        return Endless(follow(self.servers, after, digest, self.timeout, patience))
 
     def ask(self, path: str, read: Callable[[Any], T], wait: float) -> T:
         return self.first(lambda server: server.call(path, read, self.timeout), wait)
@@ -179,10 +182,10 @@ class Network:
         """A refusal now says nothing about the earlier copies, so only a receipt ends the doubt."""
         while True:
             if failure is not None:
-                pause = (failure.retry_after if isinstance(failure, Refused) else None) or PAUSE_SECONDS
-                if is_permanent(failure) or time.monotonic() + pause > end:
+                seconds = failure.retry_after or PAUSE_SECONDS
+                if is_permanent(failure) or time.monotonic() + seconds > end:
                     break
-                time.sleep(pause)
+                pause(seconds)
             try:
                 return self._post(server, ticket, transaction, end)
             except (Refused, Unreachable) as again:
@@ -208,6 +211,8 @@ def check_type(name: str, value: object, *types: type) -> None:
 
 def check_seconds(name: str, value: float) -> None:
     check_type(name, value, float, int)
+    if math.isnan(value):
+        raise ValueError(f"{name}: expected a number of seconds, got {value}")
 
 
 def check_index(name: str, value: int) -> None:

@@ -65,8 +65,8 @@ class Block:
     def keys(self, path: str) -> list[bytes]:
         if path not in self._keys:
             try:
-                with self.server.exchange(f"{self._durable}/subkeys?key={path}", self.seconds) as (response, _):
-                    names = read_json(response, SUBKEYS_BYTES_MAX)
+                with self.server.exchange(f"{self._durable}/subkeys?key={path}", self.seconds) as (response, line):
+                    names = read_json(response, line, SUBKEYS_BYTES_MAX)
                     if not isinstance(names, list):
                         raise ValueError("expected a list of subkeys")
                     self._keys[path] = sorted(bytes.fromhex(name) for name in names

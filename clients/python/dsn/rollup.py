@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import math
+import os
 import re
 import secrets
 import threading
@@ -15,20 +17,23 @@ from typing import Any, TypeVar
 from dsn import bridge
 from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
-from dsn.call import Call, Signer, action_of, is_call, scheme_of, transaction_hash
+from dsn.call import NEVER, Call, Signer, action_of, address_of, is_call, scheme_of, transaction_hash
+from dsn.call_records import CallRecords
 from dsn.call_status import CallStatus, ask_call_status
+from dsn.call_store import CallStore, SqliteStore
 from dsn.deposit_checks import DepositChecks, check_refund
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.items import ItemSearch
-from dsn.network import check_seconds, check_type
+from dsn.network import check_index, check_seconds, check_type
 from dsn.origination import Origination, Originations
 from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, Page, State, read_info, read_outcome, read_page, read_state
+from dsn.payments import Order, Payments, PendingCall
 from dsn.positions import Position
 from dsn.receivers import Receivers
 from dsn.rollup_server import last_history, read_at
 from dsn.server import Server
-from dsn.stream import Stream
+from dsn.stream import OnStatus, Stream
 from dsn.submission import Submission, is_untaken
 from dsn.table_routes import TableRoutes, ask_state
 from dsn.tables import Freshness, Table, TableInfo, is_lasting
@@ -43,6 +48,7 @@ POLL_SECONDS = 0.25
 # A call gets these causes if it was made from an info that no longer holds.
 STALE_INFO_CAUSES = ("fee", "expired", "lifetime", "signature", "malformed")
 PAGE_OUTCOMES_MAX = 1000
+NO_ID: Any = ...  # an id that is None by mistake must not turn the protection off
 
 
 class Rollup:
@@ -50,13 +56,17 @@ class Rollup:
     method with its retries, both in seconds. Threads can share the object. Its reads reflect every outcome that it has
     returned. It takes answers only from the rollup `address`, or else from the first one that answers. It signs and
     deposits nothing if the URL names another `bridge`. An operation that pays on Tezos needs both options, and a
-    deposit also `tezos_url`. Each `allow_` option overrides one refusal of a deposit."""
+    deposit also `tezos_url`. Each `allow_` option overrides one refusal of a deposit.
+
+    `store` keeps the calls that have an id: the path of an SQLite file, or a CallStore. An id is remembered for
+    `store_keep` seconds after its call is final. With `store_calls_max` calls in the store, a new id is refused."""
 
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
                  rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
                  bridge: str | None = None, ethereum_url: str | None = None, any_receiver: bool = False,
                  allow_foreign_bridge: bool = False, allow_whitelist: bool = False, allow_halted: bool = False,
-                 allow_pending_upgrade: bool = False) -> None:
+                 allow_pending_upgrade: bool = False, store: str | os.PathLike[str] | CallStore | None = None,
+                 store_keep: float = 30 * 86_400.0, store_calls_max: int = 100_000) -> None:
         if not urls:
             raise ValueError("expected the URL of at least one observer or sequencer")
         for url in urls:
@@ -77,6 +87,8 @@ class Rollup:
         self._info: tuple[Info, float] | None = None  # with its monotonic time
         self._matched: set[int] = set()  # items that a deposit or a forced call has returned
         self._searches = 0
+        records = open_records(store, store_keep, store_calls_max)
+        self._payments = Payments(records, self._endpoints, self._known_address, self.send) if records else None
 
     def info(self, wait: float = 10.0) -> Info:
         info = self._ask("/v1/rollup", {}, read_info, wait)
@@ -129,15 +141,36 @@ class Rollup:
         action again only if the result's `may_sign_again` is true."""
         check_call(transaction)
         check_seconds("wait", wait)
-        status = ask_call_status(self._endpoints, transaction, wait)
+        status = ask_call_status(self._endpoints, transaction, wait).status
         if status.outcome is not None:
             self._check_info(status.outcome)
         return status
 
     def call(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
-             wait: float = 60.0) -> Outcome:
-        """sign() once, then send(). Every Error that follows the signing has the bytes as `transaction`."""
-        return self.send(self.sign(signer, action, max_fee=max_fee, expires=expires, wait=wait), wait)
+             wait: float = 60.0, id: str = NO_ID) -> Outcome:
+        """sign() once, then send(). Every Error that follows the signing has the bytes as `transaction`. With an `id`,
+        such as an order's number, it can be repeated after any result or error, and is applied at most once."""
+
+        def sign(seconds: float) -> bytes:
+            return self.sign(signer, action, max_fee=max_fee, expires=expires, wait=seconds)
+
+        check_seconds("wait", wait)
+        if id is NO_ID:
+            return self.send(sign(wait), wait)
+        if expires == NEVER:
+            raise ValueError("expires: expected a time for a call with an id, got NEVER")
+        return self._need_payments().call(id, Order(address_of(signer), action, sign), wait)
+
+    def pending_calls(self, wait: float = 60.0) -> list[PendingCall]:
+        """This rollup's calls with an id whose final result the application has not been told, oldest first."""
+        check_seconds("wait", wait)
+        return self._need_payments().pending(wait)
+
+    def resume_call(self, id: str, *, final: bool = False, wait: float = 60.0) -> CallStatus | None:
+        """Sends the stored call again unless it has run, and never signs. Returns once it has an outcome, with `final`
+        a final one, or can never run. None if the store lacks the id. Raises Unsure after `wait`."""
+        check_seconds("wait", wait)
+        return self._need_payments().resume(id, final, wait)
 
     def dry_run(self, signer: Signer, action: str, *, max_fee: int | None = None, wait: float = 30.0) -> Outcome:
         """What the call would do now. Nothing is signed or ordered."""
@@ -206,13 +239,19 @@ class Rollup:
         return self._read_state(attempt, Freshness(False, None, wait))
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
-               token: str | None = None, after: str | int | None = None, patience: float = 60.0) -> Stream:
-        """Outcomes from now on, or after a cursor or a pre-block. Raises an Error after `patience` seconds in which no
-        endpoint answers."""
+               token: str | None = None, after: str | int | None = None, patience: float = math.inf,
+               on_status: OnStatus | None = None, connect: bool = True) -> Stream:
+        """Outcomes from now on, or after a cursor or a pre-block. It reconnects until it is closed, or until no
+        endpoint has answered for `patience` seconds. `on_status` gets "online" and None, or "offline" and the cause, at
+        each change. Returns once it is connected. Without `connect` the first read connects, so that close() can end
+        that wait too. A new network at the URL raises Refused (409 wrong_rollup)."""
         check_seconds("patience", patience)
+        if on_status is not None and not callable(on_status):
+            raise TypeError(f"on_status: expected a function, got {type(on_status).__name__}")
         given = {"account": account, "event": event, "kind": kind, "token": token}
         filters = {name: value for name, value in given.items() if value is not None}
-        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
+        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note,
+                      on_status, connect)
 
     # ---- the bridge ----
 
@@ -422,8 +461,13 @@ class Rollup:
     def _sender(self, send: Send | None) -> Send:
         return send or self._need_node().send_locally
 
-    def _known_address(self) -> str:
-        return self._endpoints.rollup.known.get("rollup") or self.info().address
+    def _known_address(self, wait: float = 10.0) -> str:
+        return self._endpoints.rollup.known.get("rollup") or self.info(wait).address
+
+    def _need_payments(self) -> Payments:
+        if self._payments is None:
+            raise TypeError('a call with an id needs the option `store` of Rollup, such as store="calls.db"')
+        return self._payments
 
     def _find_node(self) -> RollupNode | None:
         if self._node is None and (url := self._recent_info()[0].rollup_node_url):
@@ -478,6 +522,18 @@ def ask(server: Server, seconds: float, path: str, query: dict[str, Any], read: 
     limit = {"timeout_ms": server_wait_ms(seconds)} if query else {}
     text = urllib.parse.urlencode({**query, **limit}, safe="/")
     return server.call(f"{path}?{text}" if text else path, read, seconds, body)
+
+
+def open_records(store: str | os.PathLike[str] | CallStore | None, keep: float, calls_max: int) -> CallRecords | None:
+    check_seconds("store_keep", keep)
+    check_index("store_calls_max", calls_max)
+    if keep < 0:
+        raise ValueError(f"store_keep: expected a number of seconds from 0, got {keep}")
+    if isinstance(store, (str, os.PathLike)):
+        store = SqliteStore(store)
+    if store is not None and not isinstance(store, CallStore):
+        raise TypeError(f"store: expected a path, or an object with get, swap and keys, got {type(store).__name__}")
+    return None if store is None else CallRecords(store, keep, calls_max)
 
 
 def check_call(transaction: bytes) -> None:

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from dsn.errors import Refused, Unreachable
 from dsn.positions import Position, Positions
-from dsn.server import Origin, Server
+from dsn.server import Origin, Server, history_of
 
 T = TypeVar("T")
 
@@ -23,11 +23,6 @@ def read_address(said: Any) -> str:
     return str(said)
 
 
-def history_of(response: http.client.HTTPResponse) -> str:
-    named = response.getheader("DSN-History", "")
-    return named if re.fullmatch(r"[0-9a-f.]{1,63}", named) else ""
-
-
 class RollupServer(Server):
     def __init__(self, url: str, token: str | None, rollup: Origin, positions: Positions) -> None:
         super().__init__(url, token)
@@ -35,12 +30,13 @@ class RollupServer(Server):
         self.positions = positions
         self.history = ""  # that it has named last
 
-    def call(self, path: str, read: Callable[[Any], T], seconds: float, body: bytes | None = None) -> T:
+    def call_in_history(self, path: str, read: Callable[[Any], T], seconds: float,
+                        body: bytes | None = None) -> tuple[T, str]:
         def read_info(said: Any) -> T:
             self.rollup.check(self.url + path, read_address(said["address"]))
             return read(said)
 
-        return super().call(path, read_info if path == INFO_PATH else read, seconds, body)
+        return super().call_in_history(path, read_info if path == INFO_PATH else read, seconds, body)
 
     def check_origin(self, response: http.client.HTTPResponse, path: str) -> None:
         if path == "/readyz" and response.getheader("DSN-Sequencer") == "unready":

@@ -1,16 +1,16 @@
 """HTTP exchanges with one observer that end: in time, and with no more bytes than were allowed for, whatever it does."""
 
 import contextlib
+import email.utils
 import http.client
-import io
 import json
 import re
 import secrets
-import socket
 import time
 import urllib.parse
-from typing import Any, Callable, Generator, Iterator, Optional, Tuple, TypeVar
+from typing import Any, Callable, Dict, Generator, Iterator, Optional, Tuple, TypeVar
 
+from dsn.connections import Line, connected, peer_of
 from dsn.errors import Error, Refused, Unreachable
 from dsn.session import Session
 
@@ -21,40 +21,9 @@ ANSWER_BYTES_MAX = 1 << 22
 PROOF_BYTES_MAX = 36 << 20  # a proof has up to 100,000 headers
 EVENT_BYTES_MAX = 1 << 20
 BLANKS = " \t\r\n\xa0\ufeff"  # around a value that was read from a file
-
-
-class TimedSocket(io.RawIOBase):
-    """A socket as http.client uses it, with one deadline for all that is done on it. With a timeout for each read, a server
-    could hold us for as long as it sends a byte now and then."""
-
-    def __init__(self, sock: socket.socket, seconds: float):
-        self.sock = sock
-        self.extend(seconds)
-
-    def extend(self, seconds: float) -> None:
-        self.deadline = time.monotonic() + seconds
-
-    def in_time(self) -> socket.socket:
-        left = self.deadline - time.monotonic()
-        if left <= 0:
-            raise TimeoutError("no whole answer in time")
-        self.sock.settimeout(left)
-        return self.sock
-
-    def sendall(self, data: bytes) -> None:
-        self.in_time().sendall(data)
-
-    def makefile(self, _mode: str) -> io.BufferedReader:
-        return io.BufferedReader(self)
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        return self.in_time().recv_into(buffer)
-
-    def close(self) -> None:
-        """Not yet: http.client closes when the answer is still to be read. Whoever opened the socket closes it."""
+# A proxy or a node that answers with one of these has not passed the request on, whatever its body is.
+REFUSING_STATUSES = (401, 403, 413, 429)
+FOREIGN_CODE = "http_error"  # of such a refusal
 
 
 @contextlib.contextmanager
@@ -93,6 +62,7 @@ class Server:
         if self.parts.scheme not in ("http", "https") or not self.parts.hostname:
             raise ValueError(f"{url!r}: expected http://HOST:PORT or https://HOST:PORT")
         self.url = url.rstrip("/")
+        self.port = self.parts.port
         self.headers = {"Authorization": f"Bearer {token}"} if token else {}
         self.session = Session()
         self._ticket_prefix = ""  # of the last ready(); empty if a resend to this server could run twice
@@ -101,29 +71,41 @@ class Server:
     def exchange(
         self, path: str, seconds: float, body: Optional[bytes] = None, accept: Optional[str] = None,
         chain: Optional[Origin] = None,
-    ) -> Iterator[Tuple[http.client.HTTPResponse, TimedSocket]]:
+    ) -> Iterator[Tuple[http.client.HTTPResponse, Line]]:
         """An answer of which the head has come, and is not a refusal. It must not name another `chain`."""
-        kind = http.client.HTTPSConnection if self.parts.scheme == "https" else http.client.HTTPConnection
-        with blame(self.url + path):
-            connection = kind(str(self.parts.hostname), self.parts.port, timeout=seconds)
-            connection.connect()
-            with contextlib.closing(connection.sock) as sock:
-                connection.sock = line = TimedSocket(sock, seconds)
-                headers = {**self.headers, "Accept": accept} if accept else self.headers
-                target = self.parts.path.rstrip("/") + self.session.add_to(path)
-                connection.request("GET" if body is None else "POST", target, body, headers)
-                response = connection.getresponse()
-                self.check_namespace(response, path)
-                self.check_origin(response, path)
-                if chain and (found := response.getheader("DSN-Chain")):
-                    chain.check(self.url + path, found)
-                self.session.note(response.getheader("DSN-Seen", ""))
-                if response.status != 200:
-                    refusal = read_refusal(response, self.url + path)
-                    if isinstance(refusal, Refused):
-                        self.note_answer(response, path, refusal.answer)
-                    raise refusal
+        headers = {**self.headers, "Accept": accept} if accept else self.headers
+        with blame(self.url + path), self._request(path, Line(seconds), body, headers) as (response, line):
+            self.check_namespace(response, path)
+            self.check_origin(response, path)
+            if chain and (found := response.getheader("DSN-Chain")):
+                chain.check(self.url + path, found)
+            self.session.note(response.getheader("DSN-Seen", ""))
+            if response.status != 200:
+                refusal = read_refusal(response, line, self.url + path)
+                if isinstance(refusal, Refused) and refusal.answer:
+                    self.note_answer(response, path, refusal.answer)
+                raise refusal
+            yield response, line
+
+    @contextlib.contextmanager
+    def _request(self, path: str, line: Line, body: Optional[bytes],
+                 headers: Dict[str, str]) -> Iterator[Tuple[http.client.HTTPResponse, Line]]:  # fmt: skip
+        """A server can close a kept connection just as it is used. A request without side effects then takes a new one."""
+        peer = peer_of(self.parts.scheme, str(self.parts.hostname), self.port)
+        for may_reuse in (True, False):
+            with connected(line, peer, may_reuse):
+                connection = http.client.HTTPConnection(peer.host, peer.port)
+                connection.sock, connection.default_port = line, 443 if peer.tls else 80
+                try:
+                    target = self.parts.path.rstrip("/") + self.session.add_to(path)
+                    connection.request("GET" if body is None else "POST", target, body, headers)
+                    response = connection.getresponse()
+                except OSError:
+                    if body is None and may_reuse and line.is_reused and not line.has_answer and line.in_time():
+                        continue
+                    raise
                 yield response, line
+                return
 
     def check_namespace(self, response: http.client.HTTPResponse, path: str) -> None:
         """Namespace 0 has no header. Nor has a refusal by a proxy or by access control."""
@@ -143,19 +125,25 @@ class Server:
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""
+        return self.call_in_history(path, read, seconds, body)[0]
 
-        def attempt(left: float) -> T:
-            with self.exchange(path, left, body) as (response, _):
-                said = read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX)
+    def call_in_history(self, path: str, read: Callable[[Any], T], seconds: float,
+                        body: Optional[bytes] = None) -> Tuple[T, str]:  # fmt: skip
+        """Also gives the history that this answer names."""
+
+        def attempt(left: float) -> Tuple[T, str]:
+            with self.exchange(path, left, body) as (response, line):
+                said = read_json(response, line, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX)
                 result = read(said)
                 self.note_answer(response, path, said)
-                return result
+                return result, history_of(response)
 
         return self.session.read(attempt, seconds) if body is None else attempt(seconds)
 
     def ready(self, seconds: float) -> "Server":
         """Itself, when members give it pre-blocks."""
-        with self.exchange("/readyz", seconds) as (response, _):
+        with self.exchange("/readyz", seconds) as (response, line):
+            read_body(response, line)
             prefix = response.getheader("DSN-Ticket", "")
             self._ticket_prefix = prefix if re.fullmatch("[0-9a-f]{32}", prefix) else ""
             return self
@@ -181,23 +169,45 @@ class Server:
                     line.extend(silence)
 
 
-def read_json(response: http.client.HTTPResponse, limit: int = ANSWER_BYTES_MAX) -> Any:
+def history_of(response: http.client.HTTPResponse) -> str:
+    named = response.getheader("DSN-History", "")
+    return named if re.fullmatch(r"[0-9a-f.]{1,63}", named) else ""
+
+
+def read_body(response: http.client.HTTPResponse, line: Line, limit: int = ANSWER_BYTES_MAX) -> bytes:
     text = response.read(limit + 1)
     if len(text) > limit:
         raise ValueError(f"an answer of more than {limit} bytes")
-    return json.loads(text)
+    line.is_reusable = response.isclosed() and not response.will_close and not response.length
+    return text
 
 
-def read_refusal(response: http.client.HTTPResponse, where: str) -> Error:
-    """Observers say why; what stands between them and us may not."""
+def read_json(response: http.client.HTTPResponse, line: Line, limit: int = ANSWER_BYTES_MAX) -> Any:
+    return json.loads(read_body(response, line, limit))
+
+
+def read_retry_after(response: http.client.HTTPResponse) -> Optional[float]:
+    """The header has seconds or a date."""
+    text = response.getheader("Retry-After", "").strip()
+    if re.fullmatch("[0-9]+", text):
+        return float(text)
     try:
-        said = read_json(response)
-        seconds = response.getheader("Retry-After", "")
-        retry_after = float(seconds) if seconds.isdecimal() else None
-        refusal = Refused(where, response.status, str(said["code"]), str(said["message"]), retry_after)
-        refusal.answer = said
-        return refusal
-    except (ValueError, LookupError, TypeError, RecursionError):
-        failure = Unreachable(f"{where}: {response.status} {response.reason}, and no reason as JSON")
-        failure.status = response.status
-        return failure
+        return max(0.0, email.utils.parsedate_to_datetime(text).timestamp() - time.time())
+    except (ValueError, TypeError, OverflowError):
+        return None
+
+
+def read_refusal(response: http.client.HTTPResponse, line: Line, where: str) -> Error:
+    """Observers say why; what stands between them and us may not."""
+    status, retry_after = response.status, read_retry_after(response)
+    with contextlib.suppress(ValueError, LookupError, TypeError, RecursionError, OSError, http.client.HTTPException):
+        said = read_json(response, line)
+        if isinstance(said["code"], str) and isinstance(said["message"], str):
+            refusal = Refused(where, status, said["code"], said["message"], retry_after)
+            refusal.answer = said
+            return refusal
+    if status in REFUSING_STATUSES:
+        return Refused(where, status, FOREIGN_CODE, http.client.responses[status], retry_after)
+    failure = Unreachable(f"{where}: {status} {response.reason}, and no reason as JSON")
+    failure.status, failure.retry_after = status, retry_after
+    return failure

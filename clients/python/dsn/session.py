@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from dsn.errors import Refused, Unreachable
+from dsn.stop import pause
 
 T = TypeVar("T")
 
@@ -48,7 +49,8 @@ class Session:
             except (Refused, Unreachable) as failure:
                 broken += isinstance(failure, Unreachable)
                 again = failure.code == "replica_behind" if isinstance(failure, Refused) else broken < BROKEN_READS_MAX
+                is_asked_to_wait = isinstance(failure, Unreachable) and failure.retry_after
                 seconds = end - time.monotonic() - PAUSE_SECONDS
-                if not (self.chain and again and seconds > 0):
+                if not (self.chain and again and seconds > 0) or is_asked_to_wait:
                     raise
-            time.sleep(PAUSE_SECONDS)
+            pause(PAUSE_SECONDS)

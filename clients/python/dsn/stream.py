@@ -1,4 +1,4 @@
-"""The stream of outcomes. It resumes after its last event, at whichever endpoint answers.
+"""The stream of outcomes. It resumes after its last event, at whichever endpoint answers, until it is closed.
 
 If the committee was replaced, it gives a gap, and then all outcomes of the new chain."""
 
@@ -10,15 +10,18 @@ import time
 import urllib.parse
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
-from typing import Any
+from typing import Optional
 
-from dsn.endpoints import PAUSE_SECONDS, Endpoints
-from dsn.errors import Refused, Unreachable
+from dsn.endpoints import PAUSE_SECONDS, PAUSE_SECONDS_MAX, Endpoints, is_permanent
+from dsn.errors import Error, Refused, Unreachable
 from dsn.outcome import Outcome, read_outcome
-from dsn.rollup_server import history_of, last_history
-from dsn.server import EVENT_BYTES_MAX, Server
+from dsn.rollup_server import last_history
+from dsn.server import EVENT_BYTES_MAX, FOREIGN_CODE, Server, history_of
+from dsn.stop import Endless, pause
 
 SILENCE_SECONDS = 15.0  # three of the sequencer's heartbeats
+
+OnStatus = Callable[[str, Optional[Error]], object]  # noqa: UP045, because Python 3.9 evaluates it
 
 
 @dataclass(frozen=True)
@@ -30,7 +33,7 @@ class Update:
 
 def read_events(server: Server, path: str, seconds: float) -> Generator[tuple[Update, str], None, None]:
     """Each with its history, and heartbeats too. It ends only with an Error."""
-    with server.exchange(path, seconds, accept="text/event-stream") as (response, line):
+    with server.exchange(path, min(seconds, SILENCE_SECONDS), accept="text/event-stream") as (response, line):
         fields: dict[bytes, bytes] = {}
         while True:
             text = response.readline(EVENT_BYTES_MAX)
@@ -48,21 +51,58 @@ def read_events(server: Server, path: str, seconds: float) -> Generator[tuple[Up
                 line.extend(SILENCE_SECONDS)
 
 
-class Stream:
-    """An endless iterator of Updates. It is connected from its creation, so it misses no later call."""
+def is_incurable(failure: Error) -> bool:
+    """An answer that is not DSN's may be a proxy's, which has no rollup behind it for now."""
+    return is_permanent(failure) and isinstance(failure, Refused) and failure.code not in ("no_rollup", FOREIGN_CODE)
 
-    def __init__(self, endpoints: Endpoints, filters: dict[str, str], after: str, patience: float,
+
+class Reader:
+    """One connection after the other."""
+
+    def __init__(self, endpoints: Endpoints, filters: dict[str, str], cursor: str, patience: float,
                  on_outcome: Callable[[Outcome, str], object]) -> None:
-        self.cursor = after
+        self.cursor = cursor
+        self.status: str | None = None  # None until the first attempt has ended
+        self.on_status: OnStatus | None = None
         self._endpoints, self._filters, self._patience, self._on_outcome = endpoints, filters, patience, on_outcome
         self._events: Generator[tuple[Update, str], None, None] | None = None
         self._server: Server | None = None
         self._history = ""  # of the connection
         self._left: set[str] = set()  # a server that lags may still serve one of these histories
-        self._is_closed = False
-        self._first = endpoints.retry(self._connect, patience)
+        self._pause = PAUSE_SECONDS  # doubles while connections break after their first event
 
-    def _connect(self, server: Server, seconds: float) -> list[Update]:
+    def updates(self) -> Generator[Update, None, None]:
+        """The first one only says that it is connected."""
+        try:
+            first = self._connect()
+            yield Update("head", None, self.cursor)
+            while True:
+                for update in first:
+                    yield from self._deliver(update)
+                yield from self._follow()
+                pause(self._pause)
+                self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
+                first = self._connect()
+        finally:
+            if self._events:
+                self._events.close()
+
+    def _report(self, status: str, cause: Error | None = None) -> None:
+        pause(0)  # a closed stream reports nothing
+        if status != self.status:
+            self.status = status
+            if self.on_status:
+                self.on_status(status, cause)
+
+    def _connect(self) -> list[Update]:
+        first = self._endpoints.retry(self._resume, self._patience, is_incurable,
+                                      lambda failure: self._report("offline", failure))
+        if first[0].name == "head":
+            self.cursor = first[0].cursor or self.cursor
+        self._report("online")
+        return first
+
+    def _resume(self, server: Server, seconds: float) -> list[Update]:
         try:
             return [self._open(server, seconds, self.cursor)]
         except Refused as refusal:
@@ -80,38 +120,55 @@ class Stream:
         first, self._history = next(self._events)
         return first
 
-    def _read(self) -> Update:
-        while not self._first:
-            if self._events is not None:
-                with contextlib.suppress(Refused, Unreachable, StopIteration):
-                    update, _ = next(self._events)
-                    if update.name == "head" and self._endpoints.choose() is not self._server:
-                        self._events.close()
-                    return update
-            time.sleep(PAUSE_SECONDS)
-            self._first = self._endpoints.retry(self._connect, self._patience)
-        return self._first.pop(0)
+    def _follow(self) -> Generator[Update, None, None]:
+        """Until the connection breaks, or another server is the better one."""
+        assert self._events
+        with contextlib.closing(self._events) as events:
+            while True:
+                began = time.monotonic()
+                try:
+                    update, _ = next(events)
+                except (Refused, Unreachable) as failure:
+                    # A connection that is replaced at once is no outage, but a silence has been one.
+                    if time.monotonic() - began >= SILENCE_SECONDS:
+                        self._report("offline", failure)
+                    return
+                self._pause = PAUSE_SECONDS
+                yield from self._deliver(update)
+                if update.name == "head" and self._endpoints.choose() is not self._server:
+                    return
+
+    def _deliver(self, update: Update) -> Generator[Update, None, None]:
+        self.cursor = update.cursor or self.cursor
+        if update.outcome is not None:
+            self._on_outcome(update.outcome, self._history)
+        if update.outcome is not None or update.name == "gap":
+            yield Update(update.name, update.outcome, self.cursor)
+
+
+class Stream(Endless[Update]):
+    """An iterator of Updates that reconnects until it is closed. With `connect` it is connected from its creation, so
+    it misses no later call."""
+
+    def __init__(self, endpoints: Endpoints, filters: dict[str, str], after: str, patience: float,
+                 on_outcome: Callable[[Outcome, str], object], on_status: OnStatus | None = None,
+                 connect: bool = True) -> None:
+        self._reader = Reader(endpoints, filters, after, patience, on_outcome)
+        self._reader.on_status = on_status
+        super().__init__(self._reader.updates())
+        if connect:
+            super().__next__()
+
+    @property
+    def cursor(self) -> str:
+        """As `after`, it resumes behind the last update."""
+        return self._reader.cursor
+
+    @property
+    def status(self) -> str:
+        """One of online, offline and closed."""
+        return "closed" if self._stop.is_set else self._reader.status or "offline"
 
     def __next__(self) -> Update:
-        while not self._is_closed:
-            update = self._read()
-            self.cursor = update.cursor or self.cursor
-            if update.outcome is not None:
-                self._on_outcome(update.outcome, self._history)
-            if update.outcome is not None or update.name == "gap":
-                return Update(update.name, update.outcome, self.cursor)
-        raise StopIteration
-
-    def close(self) -> None:
-        self._is_closed = True
-        if self._events is not None:
-            self._events.close()
-
-    def __iter__(self) -> Stream:
-        return self
-
-    def __enter__(self) -> Stream:
-        return self
-
-    def __exit__(self, *_: Any) -> None:
-        self.close()
+        update = super().__next__()
+        return super().__next__() if update.name == "head" else update
