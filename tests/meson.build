@@ -40,6 +40,7 @@ test('lint_rust', lint, args: 'rust', suite: ['lint', 'ci'], timeout: 120)
 test('lint_tidy', lint, args: 'tidy', env: {'BUILD': meson.project_build_root()},
   depends: [proto_sources, setting_names], suite: ['lint', 'ci'], timeout: 300)
 test('lint_linters', find_program('lint/test_linters.py'), suite: ['lint', 'ci'], timeout: 120)
+test('lint_fingerprints', find_program('../scripts/fingerprints.py'), args: '--check', suite: ['lint', 'ci'])
 test('lint_imports_fixtures', find_program('lint/test_imports.py'), suite: ['lint', 'ci'])
 test('lint_call_cycles', find_program('../scripts/check/call_cycles.py'), args: meson.project_build_root(),
   depends: installable, suite: ['lint', 'ci'])

@@ -15,11 +15,11 @@
 #define CODE_ATTEMPTS 3
 #define CODE_PAUSE_US 200000u
 
-/* A fingerprint is the SHA-256 of the JSON that L1 has as the contract's `code`, without any white space. */
 static const struct {
     const char *fingerprint;
     struct contract_code code;
 } known[] = {
+    /* Written by scripts/fingerprints.py. */
     {"5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf",
      {.kind = CONTRACT_BRIDGE, .version = 1}},
     {"36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8",
@@ -38,6 +38,7 @@ static const struct {
      {.kind = CONTRACT_SEATS, .version = 2, .discards_storage = true}},
     {"7429a4e90d603602c74ee2103696928b6c732c48950f792e84c0af49be2d20a4",
      {.kind = CONTRACT_EVM_BRIDGE, .version = 1, .discards_storage = true}},
+    /* End of the fingerprints. */
 };
 
 static json_t *get(bool *ret_has_answer, const struct l1_node *l1, const char *path)

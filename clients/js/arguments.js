@@ -30,6 +30,23 @@ export function durationArgument(name, value) {
   return value;
 }
 
+/** A misspelt option would be ignored, even one that pins the rollup.
+ * @template {object} T
+ * @param {T} options @param {string[]} names */
+export function checkOptions(options, names) {
+  if (Object.prototype.toString.call(options) !== "[object Object]") throw badArgument("options", "an object", options);
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new TypeError(`no option ${JSON.stringify(unknown.slice(0, 70))}; expected ${names.join(", ") || "none"}`);
+  return options;
+}
+
+/** For one exchange.
+ * @param {unknown} value */
+export function timeoutArgument(value = 15_000) {
+  if (typeof value !== "number" || !(value > 0)) throw badArgument("timeoutMs", "a number of milliseconds above 0", value);
+  return value;
+}
+
 /** @template T
  * @param {string} name @param {T} value */
 export function functionArgument(name, value) {

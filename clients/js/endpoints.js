@@ -54,33 +54,35 @@ export class Endpoints {
     return [...this.servers.slice(this.preferred), ...this.servers.slice(0, this.preferred)];
   }
 
-  /** Tries each server at least once. A round of failures ends the retries before `waitMs` if `givesUp` holds for all of them, or
-   * if all ask for a longer pause than is left.
+  /** Tries each server at least once, and not again before its Retry-After. A round of failures ends the retries before `waitMs` if
+   * `givesUp` holds for all of them, or if all ask for a longer pause than is left.
    * @template T
    * @param {(server: Server, ms: number) => Promise<T>} attempt @param {number} waitMs
    * @param {(failure: Error) => boolean} givesUp
    * @param {{ signal?: AbortSignal, onRetry?: (failure: Refused | Unreachable) => void }} watch @returns {Promise<T>} */
   async retry(attempt, waitMs, givesUp = isPermanent, { signal, onRetry } = {}) {
-    const end = Date.now() + waitMs;
+    const end = performance.now() + waitMs;
+    /** @type {Map<Server, { failure: Refused | Unreachable, due: number }>} */
+    const last = new Map();
     await this.choose();
     for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      const failures = [];
       for (const server of this.inOrder()) {
-        const ms = waitMs > 0 ? Math.max(end - Date.now(), ATTEMPT_MS_MIN) : Infinity;
+        if ((last.get(server)?.due ?? 0) > performance.now()) continue;
+        const ms = waitMs > 0 ? Math.max(end - performance.now(), ATTEMPT_MS_MIN) : Infinity;
         try {
           const result = await attempt(server, Math.min(this.timeoutMs, ms));
           if (!this.keepsOrder) this.preferred = this.servers.indexOf(server);
           return result;
         } catch (failure) {
           if (!isFailure(failure)) throw failure;
-          failures.push(failure);
+          last.set(server, { failure, due: performance.now() + (Object(failure).retryAfterMs ?? 0) });
         }
       }
-      const askedMs = Math.min(...failures.map((failure) => (failure instanceof Refused && failure.retryAfterMs) || 0));
-      const leftMs = end - Date.now();
-      if (failures.every(givesUp) || askedMs >= leftMs || signal?.aborted) throw sumUp(failures);
+      const failures = [...last.values()].map(({ failure }) => failure);
+      const [now, earliest] = [performance.now(), Math.min(...[...last.values()].map(({ due }) => due))];
+      if (failures.every(givesUp) || Math.max(earliest, now) >= end || signal?.aborted) throw sumUp(failures);
       onRetry?.(sumUp(failures));
-      await pause(Math.min(Math.max(pauseMs, askedMs), leftMs), signal);
+      await pause(Math.min(Math.max(pauseMs, earliest - now), end - now), signal);
     }
   }
 }

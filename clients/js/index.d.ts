@@ -1,5 +1,5 @@
 /** Client of a DSN network: submit transactions, find them, follow pre-blocks, verify proofs. docs/build/clients.md shows how. All
- * times are milliseconds; those of the network since 1970. */
+ * times are milliseconds; those of the network since 1970. A wait can be `Infinity`. An unknown option is a `TypeError`. */
 
 /** `urls` are those of observers: one is enough, and each further one is asked when those before it fail. An
  * argument of a wrong type is a `TypeError`. */
@@ -26,8 +26,10 @@ export class Network {
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
    * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. Refused (409 wrong_chain)
-   * when their chain lacks the last pre-block given, or pre-block `after` with this `digest`. */
-  follow(after?: number, options?: { patienceMs?: number; digest?: string }): AsyncGenerator<PreBlock, never, void>;
+   * when their chain lacks the last pre-block given, or pre-block `after` with this `digest`. `close()` and `signal` end
+   * the loop, also one that waits. */
+  follow(after?: number, options?: { patienceMs?: number; digest?: string; signal?: AbortSignal }):
+    AsyncGenerator<PreBlock, never, void> & { close(): void };
 }
 
 export interface Receipt {
@@ -169,7 +171,7 @@ export class Rollup {
   resumeCall(id: string, options?: { final?: boolean } & Wait): Promise<CallStatus | null>;
 
   /** A new call, for `send` or `force`. Store the bytes first if the program must survive a crash. */
-  sign(signer: Signer, action: string, options?: CallOptions): Promise<Uint8Array>;
+  sign(signer: Signer, action: string, options?: CallOptions & Wait): Promise<Uint8Array>;
 
   /** Sends a signed call, as bytes or hex, until it has the outcome. Sending it again gives the same outcome. Throws `Rejected`
    * if the admission check refused it, and `Unsure` if it may have been ordered. No error allows a new signature. */

@@ -1,6 +1,7 @@
 // A DSN network, through its observers. What each function gives is in index.d.ts.
 
 import { bytesToHex, hexToBytes, randomBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { checkOptions, signalArgument } from "./arguments.js";
 import { Endpoints, isPermanent } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
 import { DIGEST, follow } from "./follow.js";
@@ -27,7 +28,6 @@ const ARGUMENTS = {
   timeoutMs: DURATION,
   patienceMs: DURATION,
   newCopy: ["a boolean", (value) => typeof value === "boolean"],
-  options: OBJECT,
   committee: OBJECT,
   hash: ["a string", (value) => typeof value === "string"],
   known: ["a Uint8Array", isBytes],
@@ -70,7 +70,7 @@ async function findAt(server, hash, cursor, timeoutMs) {
 /** Returns a function that asks for the proof with a `known_epoch`. */
 function proofAsker(network, hash, options) {
   const { waitMs = 0, after = 0 } = options;
-  checkArguments({ hash, options, waitMs, after });
+  checkArguments({ hash, waitMs, after });
   const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&linked=1`;
   return (epoch) => network.first((server) => server.call(`${path}&known_epoch=${epoch}`, (proof) => proof, network.timeoutMs), waitMs);
 }
@@ -89,8 +89,8 @@ export class Network {
   #unsure = new Map(); // by hash: who got it, and with which ticket
 
   constructor(urls, options = {}) {
-    const { token, timeoutMs = 30_000, namespace = 0 } = options;
-    checkArguments({ options, timeoutMs });
+    const { token, timeoutMs = 30_000, namespace = 0 } = checkOptions(options, ["token", "timeoutMs", "namespace"]);
+    checkArguments({ timeoutMs });
     checkNamespace(namespace);
     this.namespace = namespace;
     const chain = [urls].flat().length > 1 ? new Origin("chain") : undefined; // with one URL, a client survives the reset of a network
@@ -103,8 +103,8 @@ export class Network {
 
   /** Sends it to an observer that says it is ready, and after an uncertain answer only there again, with its ticket. */
   async submit(transaction, options = {}) {
-    const { waitMs = 60_000, newCopy = false } = options;
-    checkArguments({ transaction, options, waitMs, newCopy });
+    const { waitMs = 60_000, newCopy = false } = checkOptions(options, ["waitMs", "newCopy"]);
+    checkArguments({ transaction, waitMs, newCopy });
     const body = typeof transaction === "string" ? utf8ToBytes(transaction) : transaction;
     const end = Date.now() + waitMs;
     const hash = bytesToHex(digestOf(body));
@@ -120,21 +120,21 @@ export class Network {
   }
 
   async find(hash, options = {}) {
-    const { waitMs = 0, after = 0, position = 0 } = options;
-    checkArguments({ hash, options, waitMs, after, position });
+    const { waitMs = 0, after = 0, position = 0 } = checkOptions(options, ["waitMs", "after", "position"]);
+    checkArguments({ hash, waitMs, after, position });
     const found = await this.first((server) => findAt(server, bare(hash), { after, position }, this.timeoutMs), waitMs);
     this.#unsure.delete(bare(hash).toLowerCase());
     return found;
   }
 
   async proof(hash, options = {}) {
-    const { knownEpoch = 0 } = options;
+    const { knownEpoch = 0 } = checkOptions(options, ["waitMs", "after", "knownEpoch"]);
     checkArguments({ knownEpoch });
     return joinPages(proofAsker(this, hash, options), knownEpoch);
   }
 
   async verify(hash, committee, options = {}) {
-    const { known = new Uint8Array(), after = 0, waitMs = 0, strict = true } = options;
+    const { known = new Uint8Array(), after = 0, waitMs = 0, strict = true } = checkOptions(options, ["waitMs", "known", "after", "strict"]);
     checkArguments({ committee, known });
     const ask = proofAsker(this, hash, options);
     const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&link_after=`;
@@ -147,12 +147,12 @@ export class Network {
   }
 
   follow(after = 0, options = {}) {
-    const { patienceMs = 60_000, digest } = options;
-    checkArguments({ after, options, patienceMs });
+    const { patienceMs = 60_000, digest, signal } = checkOptions(options, ["patienceMs", "digest", "signal"]);
+    checkArguments({ after, patienceMs });
     if (digest != null && !(after > 0 && typeof digest === "string" && DIGEST.test(digest))) {
       throw new TypeError(`digest: expected the 64 hex digits of pre-block \`after\`, got ${String(digest).slice(0, 70)}`);
     }
-    return follow(this.servers, after, digest, this.timeoutMs, patienceMs);
+    return follow(this.servers, after, digest, { timeoutMs: this.timeoutMs, patienceMs, signal: signalArgument(signal) });
   }
 
   /** Submits to one observer: a receipt or a refusal. Throws Refused or Unreachable only where the next observer may be tried. */

@@ -2,9 +2,9 @@
 
 import { blake2b } from "@noble/hashes/blake2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { badArgument, integerArgument, textArgument } from "./arguments.js";
+import { badArgument, checkOptions, textArgument, timeoutArgument } from "./arguments.js";
 import { Endpoints } from "./endpoints.js";
-import { Refused, Unreachable } from "./errors.js";
+import { Unreachable } from "./errors.js";
 import { decodeFields, digitsOf } from "./fields.js";
 import { expect } from "./outcome.js";
 import { readAddress } from "./rollup_server.js";
@@ -183,8 +183,6 @@ class Nodes {
     };
     return this.#endpoints.retry((server, ms) => attempt(server, ms).catch((failure) => {
       if (failure instanceof BadTable) throw refusal(server.url, 500, "bad_table", failure.message);
-      // A node's errors are JSON of another form than DSN's.
-      if (failure instanceof Refused && !failure.code) throw new Unreachable(`${server.url}: the node answered with status ${failure.status}`);
       throw failure;
     }), waitMs, (failure) => isLasting(failure) || [401, 403, 404].includes(Object(failure).status));
   }
@@ -212,11 +210,12 @@ export class NodeReader {
   #nodes;
 
   /** @param {string | string[]} urls @param {RollupOptions} options */
-  constructor(urls, { address, token, timeoutMs = 15_000 } = {}) {
+  constructor(urls, options = {}) {
+    const { address, token, timeoutMs } = checkOptions(options, ["address", "token", "timeoutMs"]);
     const list = [urls].flat().map((url) => textArgument("url", url, /^\s*https?:\/\/./i, "http://HOST:PORT or https://HOST:PORT"));
     if (list.length === 0) throw new TypeError("expected the URL of at least one rollup node");
     const servers = list.map((url) => new Server(url, token, undefined, undefined));
-    this.#nodes = new Nodes(new Endpoints(servers, Number(integerArgument("timeoutMs", timeoutMs, 1n, 2n ** 31n - 1n))), new Origin("rollup", address));
+    this.#nodes = new Nodes(new Endpoints(servers, timeoutArgument(timeoutMs)), new Origin("rollup", address));
   }
 
   /** @param {string} path @param {StateOptions} options */

@@ -1,12 +1,16 @@
 // Checks that the network ordered a transaction, trusting nobody but its committee: the steps of docs/verify_proof.py, which
 // explains them, in the same order.
 
-import { Point, etc, getPublicKey } from "@noble/ed25519";
+import { equationHolds } from "#ed25519";
+import { etc, getPublicKey } from "@noble/ed25519";
 import { blake2b } from "@noble/hashes/blake2.js";
 import { sha512 } from "@noble/hashes/sha2.js";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { checkOptions } from "./arguments.js";
 
-const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
+const P = 2n ** 255n - 19n;
+const ORDER_8_Y = 2707385501144840649318225287225658788936804267575313519463743609750303402022n;
+const SMALL_ORDER_YS = [0n, 1n, P - 1n, ORDER_8_Y, P - ORDER_8_Y];
 const HEADER_BYTES = 153;
 const NAMESPACES_MAX = 32;
 const GROUP_TAG = 0xff;
@@ -28,31 +32,23 @@ export function publicKeyOf(seed) {
   return getPublicKey(seed);
 }
 
-const number = (data) => BigInt("0x" + bytesToHex(Uint8Array.from(data).reverse()));
+function number(data) {
+  let hex = "";
+  for (const byte of data) hex = (byte + 256).toString(16).slice(1) + hex;
+  return BigInt(`0x${hex}`);
+}
 
 export const isEqual = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
 
 // ---- is it signed? ------------------------------------------------------------------------------
 
-function decode(key) {
-  try {
-    return Point.fromBytes(key);
-  } catch {
-    throw new ProofError(`${bytesToHex(key)} is not a point of the curve`);
-  }
+/** False for a point of small order, which would fit too much, and for a second spelling of a point. */
+function isSound(point) {
+  const y = number(point) & (2n ** 255n - 1n);
+  return y < P && !SMALL_ORDER_YS.includes(y);
 }
 
-/** R = S * BASE - k * A, byte for byte. The library's own `verify` multiplies by the cofactor, whatever its options say, and
- * so takes signatures that the members refuse. */
-function isSigned(message, signature, key) {
-  const r = signature.slice(0, 32);
-  const s = number(signature.slice(32));
-  const k = number(sha512(concatBytes(r, key, message))) % ORDER;
-  if (s >= ORDER) return false;
-  const a = decode(key);
-  const found = Point.BASE.multiply(s, false).add(a.negate().multiply(k, false));
-  return !a.isSmallOrder() && !found.isSmallOrder() && isEqual(found.toBytes(), r);
-}
+export const isSigned = (message, signature, key) => isSound(key) && isSound(signature.subarray(0, 32)) && equationHolds(message, signature, key);
 
 // ---- who signed it? -----------------------------------------------------------------------------
 
@@ -83,7 +79,7 @@ function checkCertificate(data, digest, { authorities }) {
 function* walk(pages, root) {
   const page = pages.get(bytesToHex(root));
   need(page, `pages: ${bytesToHex(root)} is missing`);
-  if (page[0] === 0) yield page.slice(5);
+  if (page[0] === 0) yield page.subarray(5);
   else for (let at = 6; at < page.length; at += 33) yield* walk(pages, page.slice(at, at + 32));
 }
 
@@ -94,6 +90,11 @@ class Content {
   }
 
   take(count) {
+    if (this.piece.length >= count) {
+      const whole = this.piece;
+      this.piece = whole.subarray(count);
+      return whole.subarray(0, count);
+    }
     const taken = [];
     for (let missing = count; missing > 0; missing -= taken.at(-1).length) {
       if (this.piece.length === 0) {
@@ -316,7 +317,8 @@ const needEnd = (end, namespace) =>
   need(end, `a retired committee signed it, and no known handover of namespace ${namespace} ends its epoch`);
 
 export function verifyProof(proof, committee, known = new Uint8Array(), options = {}) {
-  const { strict = false, trustRetiredKeys = false, namespace = 0 } = options;
+  const { strict = false, trustRetiredKeys = false, namespace = 0 } = checkOptions(options, ["strict", "trustRetiredKeys", "namespace"]);
+  if (!ArrayBuffer.isView(known)) throw new TypeError(`known: expected a Uint8Array, got ${typeof known}`);
   checkNamespace(namespace);
   const [fields, lineage] = [parse(proof, "proof"), new Lineage(readCommittee(committee), namespace)];
   lineage.add(known);

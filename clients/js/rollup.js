@@ -2,7 +2,8 @@
 
 import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./address.js";
-import { badArgument, bytesArgument, durationArgument, functionArgument, integerArgument, signalArgument, textArgument } from "./arguments.js";
+import { badArgument, bytesArgument, checkOptions, durationArgument, functionArgument, integerArgument, signalArgument, textArgument,
+  timeoutArgument } from "./arguments.js";
 import { browserStore } from "./browser_store.js";
 import { NEVER, actionOf, encodeCall, isCall, normalized } from "./call.js";
 import { CallRecords } from "./call_records.js";
@@ -47,6 +48,16 @@ const STORE_KEEP_MS = 30 * 86_400_000;
 const STORE_CALLS_MAX = 100_000;
 /** A call gets these causes if it was made from an info that no longer holds. */
 const STALE_INFO_CAUSES = ["fee", "expired", "lifetime", "signature", "malformed"];
+const OPTIONS = ["token", "timeoutMs", "tezos", "rollupNodeUrl", "address", "bridge", "ethereum", "anyReceiver", "allowForeignBridge",
+  "allowWhitelist", "allowHalted", "allowPendingUpgrade", "localSource", "store", "storeKeepMs", "storeCallsMax"];
+const CALL_OPTIONS = ["maxFee", "expires"];
+
+/** Also refuses the options that are not among `others`.
+ * @param {Wait} options @param {string[]} others */
+function waitOption(options, defaultMs = WAIT_MS, others = []) {
+  const { waitMs = defaultMs } = checkOptions(options, [...others, "waitMs"]);
+  return durationArgument("waitMs", waitMs);
+}
 
 /** In seconds since 1970.
  * @param {unknown} expires */
@@ -115,8 +126,7 @@ export class Rollup {
   constructor(urls, options = {}) {
     const list = [urls].flat().map((url) => textArgument("url", url, /^\s*https?:\/\/./i, "http://HOST:PORT or https://HOST:PORT"));
     if (list.length === 0) throw new TypeError("expected the URL of at least one observer or sequencer");
-    const { timeoutMs = 15_000 } = options;
-    if (durationArgument("timeoutMs", timeoutMs) === 0) throw badArgument("timeoutMs", "more than 0", timeoutMs);
+    const timeoutMs = timeoutArgument(checkOptions(options, OPTIONS).timeoutMs ?? undefined);
     this.#endpoints = new RollupEndpoints(list, options.token, timeoutMs, options.address);
     this.#options = { ...options };
     const records = recordsOf(options);
@@ -129,7 +139,8 @@ export class Rollup {
   }
 
   /** @param {Wait} options */
-  async info({ waitMs = INFO_WAIT_MS } = {}) {
+  async info(options = {}) {
+    const waitMs = waitOption(options, INFO_WAIT_MS);
     const info = await this.#ask("/v1/rollup", null, readInfo, waitMs);
     const { bridge = info.bridge?.contract } = this.#options;
     if (info.bridge?.contract !== bridge) throw new DsnError(`the URL names the bridge ${info.bridge?.contract ?? "none"}, expected ${bridge}`);
@@ -139,16 +150,18 @@ export class Rollup {
 
   // ---- calls ------------------------------------------------------------------------------------
 
-  /** @param {Signer} signer @param {string} action @param {CallOptions} options */
+  /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
   async sign(signer, action, options = {}) {
-    return this.#sign(signer, await accountOf(signer), action, options, INFO_WAIT_MS);
+    const waitMs = waitOption(options, INFO_WAIT_MS, CALL_OPTIONS);
+    return this.#sign(signer, await accountOf(signer), action, options, waitMs);
   }
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
-  async send(transaction, { waitMs = WAIT_MS } = {}) {
+  async send(transaction, options = {}) {
+    const waitMs = waitOption(options);
     const submission = new Submission(callArgument(transaction));
     try {
-      return this.#checkInfo(await submission.run(this.#endpoints, durationArgument("waitMs", waitMs)));
+      return this.#checkInfo(await submission.run(this.#endpoints, waitMs));
     } catch (error) {
       this.#recent = null;
       throw error;
@@ -156,16 +169,17 @@ export class Rollup {
   }
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
-  async callStatus(transaction, { waitMs = WAIT_MS } = {}) {
-    const { status } = await askCallStatus(this.#endpoints, callArgument(transaction), durationArgument("waitMs", waitMs));
+  async callStatus(transaction, options = {}) {
+    const waitMs = waitOption(options);
+    const { status } = await askCallStatus(this.#endpoints, callArgument(transaction), waitMs);
     if (status.outcome) this.#checkInfo(status.outcome);
     return status;
   }
 
   /** @param {Signer} signer @param {string} action @param {PaymentOptions} options */
-  async call(signer, action, { waitMs = WAIT_MS, onSigned, ...options } = {}) {
-    durationArgument("waitMs", waitMs);
-    functionArgument("onSigned", onSigned);
+  async call(signer, action, options = {}) {
+    const waitMs = waitOption(options, WAIT_MS, ["id", "onSigned", ...CALL_OPTIONS]);
+    const onSigned = functionArgument("onSigned", options.onSigned);
     const account = await accountOf(signer);
     const sign = (/** @type {number} */ leftMs) => this.#sign(signer, account, action, options, leftMs);
     if (!("id" in options)) { // an id that is undefined by mistake must not turn the protection off
@@ -178,19 +192,22 @@ export class Rollup {
   }
 
   /** @param {Wait} options */
-  async pendingCalls({ waitMs = WAIT_MS } = {}) {
-    return this.#needPayments().pending(durationArgument("waitMs", waitMs));
+  async pendingCalls(options = {}) {
+    const waitMs = waitOption(options);
+    return this.#needPayments().pending(waitMs);
   }
 
   /** @param {string} id @param {{ final?: boolean } & Wait} options */
-  async resumeCall(id, { final = false, waitMs = WAIT_MS } = {}) {
-    return this.#needPayments().resume(idArgument(id), final, durationArgument("waitMs", waitMs));
+  async resumeCall(id, options = {}) {
+    const waitMs = waitOption(options, WAIT_MS, ["final"]);
+    return this.#needPayments().resume(idArgument(id), options.final ?? false, waitMs);
   }
 
   /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
-  async dryRun(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
+  async dryRun(signer, action, options = {}) {
+    const waitMs = waitOption(options, WAIT_MS, CALL_OPTIONS);
     const account = await accountOf(signer);
-    const body = encodeCall(await this.#prepare(signer, account, action, options, durationArgument("waitMs", waitMs)), account);
+    const body = encodeCall(await this.#prepare(signer, account, action, options, waitMs), account);
     return this.#checkInfo(await this.#readState((server, ms, { history, preblock }) =>
       ask(server, ms, "/v1/dry-run", { after: preblock, history: history || undefined }, (said) => readOutcome(said.outcome), body),
     freshnessArgument({ waitMs })));
@@ -198,9 +215,10 @@ export class Rollup {
 
   /** The call has a maximum fee of 0 and an action that no application knows, so it does nothing if someone orders it.
    * @param {Signer} signer @param {Wait} options */
-  async checkSigner(signer, { waitMs = WAIT_MS } = {}) {
+  async checkSigner(signer, options = {}) {
+    const waitMs = waitOption(options);
     const address = await addressOf(signer);
-    const body = await this.sign(signer, "prove that this account can sign", { maxFee: 0 });
+    const body = await this.sign(signer, "prove that this account can sign", { maxFee: 0, waitMs });
     const { sender, reason } = await this.#ask("/v1/dry-run", { after: 0 }, (said) => readOutcome(said.outcome), waitMs, body);
     if (sender === address) return address;
     throw new DsnError(`${address} gave no valid signature (${reason ?? `${sender} signed`}); a smart-contract wallet (EIP-1271) cannot sign calls`);
@@ -209,7 +227,9 @@ export class Rollup {
   // ---- reads ------------------------------------------------------------------------------------
 
   /** @param {string} id @param {{ final?: boolean } & Wait} options */
-  async outcome(id, { final = false, waitMs = WAIT_MS } = {}) {
+  async outcome(id, options = {}) {
+    const waitMs = waitOption(options, WAIT_MS, ["final"]);
+    const { final = false } = options;
     textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-\d{1,20})-\d{1,20})$/, "a hash, item-N, withdrawal-N, end-N or timer-N-K");
     /** @param {unknown} said */
     const read = (said) => {
@@ -253,7 +273,9 @@ export class Rollup {
   }
 
   /** @param {string} account @param {HistoryOptions} options */
-  async history(account, { limit = 100, before, waitMs = WAIT_MS } = {}) {
+  async history(account, options = {}) {
+    const waitMs = waitOption(options, WAIT_MS, ["limit", "before"]);
+    const { limit = 100, before } = options;
     addressBytes(account, "account");
     integerArgument("limit", limit, 1n, PAGE_OUTCOMES_MAX);
     const after = before == null ? undefined : textArgument("before", before, /^[\d.]+$/, "the cursor of a page");
@@ -265,7 +287,9 @@ export class Rollup {
   }
 
   /** @param {EventOptions} options */
-  async events({ account, event, kind, token, after, patienceMs = Infinity, signal, onStatus } = {}) {
+  async events(options = {}) {
+    const { account, event, kind, token, after, patienceMs = Infinity, signal, onStatus } =
+      checkOptions(options, ["account", "event", "kind", "token", "after", "patienceMs", "signal", "onStatus"]);
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
@@ -276,7 +300,8 @@ export class Rollup {
   // ---- the bridge -------------------------------------------------------------------------------
 
   /** @param {string} receiver @param {bigint | number} mutez @param {Wait} options */
-  async deposit(receiver, mutez, { waitMs = BRIDGE_WAIT_MS } = {}) {
+  async deposit(receiver, mutez, options = {}) {
+    const waitMs = waitOption(options, BRIDGE_WAIT_MS);
     const bytes = addressBytes(receiver, "receiver");
     const amount = integerArgument("mutez", mutez, BigInt(BRIDGE_MUTEZ_MIN), SAFE_MAX);
     await checkAccount(receiver, (await this.#recentInfo()).info, this.#options);
@@ -284,7 +309,8 @@ export class Rollup {
   }
 
   /** @param {string} receiver @param {string | Ticket} what @param {bigint | number} units @param {Wait} options */
-  async depositToken(receiver, what, units, { waitMs = BRIDGE_WAIT_MS } = {}) {
+  async depositToken(receiver, what, units, options = {}) {
+    const waitMs = waitOption(options, BRIDGE_WAIT_MS);
     const bytes = addressBytes(receiver, "receiver");
     const [token, ticket] = typeof what === "string" ? [what, null] : [ticketToken(what), what];
     tokenBytes(token);
@@ -295,7 +321,8 @@ export class Rollup {
   }
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
-  async force(transaction, { waitMs = BRIDGE_WAIT_MS } = {}) {
+  async force(transaction, options = {}) {
+    const waitMs = waitOption(options, BRIDGE_WAIT_MS);
     const bytes = bytesArgument("transaction", transaction);
     if (bytes.length === 0 || bytes.length > FORCED_BYTES_MAX) throw badArgument("transaction", `1 to ${FORCED_BYTES_MAX} bytes`, bytes.length);
     const hash = bytesToHex(digestOf(bytes));
@@ -311,20 +338,23 @@ export class Rollup {
     }
   }
 
-  async inspectBridge() {
+  async inspectBridge(options = {}) {
+    checkOptions(options, []);
     return inspectOrigination(bridgeOf((await this.#recentInfo()).info).contract, this.#options);
   }
 
   /** @param {string} id */
-  async withdrawal(id) {
+  async withdrawal(id, options = {}) {
+    checkOptions(options, []);
     /** @param {string} path @param {boolean} final */
     const read = async (path, final) => (await this.state(path, final ? { final, after: 0 } : {})).value;
     return readWithdrawal(id, read, await this.#findNode());
   }
 
   /** @param {string} id @param {Wait} options */
-  async executeWithdrawal(id, { waitMs = BRIDGE_WAIT_MS } = {}) {
-    const end = Date.now() + durationArgument("waitMs", waitMs);
+  async executeWithdrawal(id, options = {}) {
+    const waitMs = waitOption(options, BRIDGE_WAIT_MS);
+    const end = Date.now() + waitMs;
     const node = await this.#needNode();
     for (let isSent = false; ; await pause(POLL_MS)) {
       const withdrawal = await this.withdrawal(id);
@@ -339,7 +369,8 @@ export class Rollup {
   }
 
   /** @param {string} owner @param {string | null} [token] */
-  async claim(owner, token) {
+  async claim(owner, token, options = {}) {
+    checkOptions(options, []);
     if (addressBytes(owner, "owner")[0] > 1) throw badArgument("owner", "an address on Tezos", owner);
     if (token != null) tokenBytes(token);
     await (await this.#l1()).claim(owner, token ?? undefined);
@@ -353,7 +384,7 @@ export class Rollup {
   #ask(path, query, read, waitMs, body) {
     /** @param {Error} failure */
     const givesUp = (failure) => isPermanent(failure) || (failure instanceof Refused && failure.status === 404 && !query?.wait);
-    return this.#endpoints.retry((server, ms) => ask(server, ms, path, query, read, body), durationArgument("waitMs", waitMs), givesUp);
+    return this.#endpoints.retry((server, ms) => ask(server, ms, path, query, read, body), waitMs, givesUp);
   }
 
   /** `attempt` gets the least position to accept.
@@ -462,7 +493,6 @@ export class Rollup {
    * @param {string} name @param {(l1: LocalL1 | TezosL1) => Promise<void>} send @param {number} waitMs
    * @param {(outcome: Outcome) => boolean} matches */
   async #enter(name, send, waitMs, matches) {
-    durationArgument("waitMs", waitMs);
     const l1 = await this.#l1();
     checkPinned(this.#options);
     if (name === "deposit" && this.#options.tezos) {

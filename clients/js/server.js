@@ -8,6 +8,10 @@ import { schedule } from "./time.js";
 const ANSWER_CHARS_MAX = 1 << 22;
 const PROOF_CHARS_MAX = 36 << 20; // a proof has up to 100,000 headers
 const EVENT_CHARS_MAX = 1 << 20;
+/** A proxy or a node that answers with one of these has not passed the request on, whatever its body is. */
+const REFUSALS = { 401: "Unauthorized", 403: "Forbidden", 413: "Request Entity Too Large", 429: "Too Many Requests" };
+const CLOSED = new Error("the exchange was closed"); // made once, because every exchange ends with it
+export const FOREIGN_CODE = "http_error"; // of such a refusal
 
 /** Whatever a bad connection or a strange answer leads to is Unreachable, and says where. */
 export function blame(where, error) {
@@ -16,10 +20,14 @@ export function blame(where, error) {
   return new Unreachable(`${where}: ${error.message}${cause ? `: ${cause}` : ""}`, { cause: error });
 }
 
-/** Aborts an exchange when its time is over. */
+/** Aborts an exchange when its time is over, or at the caller's signal. */
 class Deadline {
-  constructor(ms) {
+  constructor(ms, signal) {
     this.controller = new AbortController();
+    this.signal = signal;
+    this.abort = () => this.controller.abort(CLOSED);
+    signal?.addEventListener("abort", this.abort);
+    if (signal?.aborted) this.abort();
     this.start(ms);
   }
 
@@ -35,7 +43,8 @@ class Deadline {
   /** Closes what is still open. */
   end() {
     this.stop();
-    this.controller.abort();
+    this.signal?.removeEventListener("abort", this.abort);
+    this.abort();
   }
 }
 
@@ -70,24 +79,31 @@ async function* readText(response, signal) {
   }
 }
 
-export async function readJson(pieces, limit = ANSWER_CHARS_MAX) {
+async function readAll(pieces, limit = ANSWER_CHARS_MAX) {
   let text = "";
   for await (const piece of pieces) {
     text += piece;
     if (text.length > limit) throw new Error(`an answer of more than ${limit} characters`);
   }
-  return JSON.parse(text);
+  return text;
+}
+
+export const readJson = async (pieces, limit) => JSON.parse(await readAll(pieces, limit));
+
+/** The header has seconds or a date. */
+function retryAfterOf({ headers }) {
+  const text = headers.get("Retry-After") ?? "";
+  const ms = /^\d+$/.test(text) ? text * 1000 : text.endsWith(" GMT") ? Math.max(0, Date.parse(text) - Date.now()) : NaN;
+  return Number.isNaN(ms) ? undefined : ms;
 }
 
 /** Observers say why; what stands between them and us may not. */
 async function readRefusal(response, pieces, where) {
-  try {
-    const seconds = response.headers.get("Retry-After") ?? "";
-    return new Refused(where, response.status, await readJson(pieces), /^\d+$/.test(seconds) ? seconds * 1000 : undefined);
-  } catch {
-    const { status, statusText } = response;
-    return Object.assign(new Unreachable(`${where}: ${status} ${statusText}, and no reason as JSON`), { status });
-  }
+  const [{ status, statusText }, retryAfterMs] = [response, retryAfterOf(response)];
+  const said = await readJson(pieces).catch(() => null);
+  if (typeof said?.code === "string" && typeof said.message === "string") return new Refused(where, status, said, retryAfterMs);
+  if (status in REFUSALS) return new Refused(where, status, { code: FOREIGN_CODE, message: REFUSALS[status] }, retryAfterMs);
+  return Object.assign(new Unreachable(`${where}: ${status} ${statusText}, and no reason as JSON`), { status, retryAfterMs });
 }
 
 async function* readLines(pieces) {
@@ -176,8 +192,8 @@ export class Server {
     if (found) this.origin.check(this.url + path, found);
   }
 
-  async within(path, ms, use) {
-    const deadline = new Deadline(ms);
+  async within(path, ms, use, signal = undefined) {
+    const deadline = new Deadline(ms, signal);
     try {
       return await use(deadline);
     } catch (error) {
@@ -188,7 +204,7 @@ export class Server {
   }
 
   /** What `read` makes of the answer's JSON and history. */
-  call(path, read, ms, body) {
+  call(path, read, ms, body, signal = undefined) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
     const attempt = (leftMs) => this.within(path, leftMs, async (deadline) => {
       const { pieces, history } = await this.open(path, deadline, body);
@@ -196,29 +212,27 @@ export class Server {
       const result = read(said, history);
       this.noteAnswer(path, said, history);
       return result;
-    });
+    }, signal);
     return body === undefined ? this.session.read(attempt, ms) : attempt(ms);
   }
 
   /** Itself, when members give it pre-blocks. */
   ready(ms) {
     return this.within("/readyz", ms, async (deadline) => {
-      await this.open("/readyz", deadline);
+      await readAll((await this.open("/readyz", deadline)).pieces); // or the connection would close
       return this;
     });
   }
 
   /** [name, data, id, history] of each server-sent event, for as long as they come, at most `silenceMs` apart, or until `signal`. */
   async *events(path, silenceMs, signal, chain = undefined) {
-    const deadline = new Deadline(silenceMs);
-    const end = () => deadline.end();
-    signal?.addEventListener("abort", end);
+    const deadline = new Deadline(silenceMs, signal);
     try {
       let name = "";
       let id = "";
       const { pieces, history } = await this.open(path, deadline, undefined, { Accept: "text/event-stream" }, chain);
       for await (const line of readLines(pieces)) {
-        const [, field, value] = /^(\w+): (.*)$/.exec(line) ?? [];
+        const [, field, value] = /^(\w+): ?([^\r]*)\r?$/.exec(line) ?? [];
         if (field === "event") name = value;
         if (field === "id") id = value;
         if (field !== "data") continue;
@@ -230,7 +244,6 @@ export class Server {
     } catch (error) {
       throw blame(this.url + path, error);
     } finally {
-      signal?.removeEventListener("abort", end);
       deadline.end();
     }
   }

@@ -37,7 +37,7 @@ export class Session {
       try {
         return await attempt(leftMs);
       } catch (failure) {
-        const again = failure instanceof Refused ? failure.code === "replica_behind" : ++broken < BROKEN_READS_MAX;
+        const again = failure instanceof Refused ? failure.code === "replica_behind" : ++broken < BROKEN_READS_MAX && !Object(failure).retryAfterMs;
         leftMs = end - Date.now() - PAUSE_MS;
         if (!(this.chain && again && leftMs > 0)) throw failure;
       }

@@ -4,7 +4,7 @@
 import { isFailure, isPermanent, withQuery } from "./endpoints.js";
 import { Refused, Unreachable } from "./errors.js";
 import { readOutcome } from "./outcome.js";
-import { blame } from "./server.js";
+import { FOREIGN_CODE, blame } from "./server.js";
 import { pause } from "./time.js";
 
 /** @typedef {import("./index.js").Update} Update */
@@ -15,9 +15,9 @@ const RECONNECT_MS = 50; // doubles while connections break after their first ev
 const RECONNECT_MS_MAX = 1000;
 const UPDATES = ["optimistic", "changed", "final"];
 
-/** An answer that names no rollup may be a proxy's, which has none behind it for now.
+/** An answer that is not DSN's may be a proxy's, which has no rollup behind it for now.
  * @param {Error} failure */
-const isIncurable = (failure) => isPermanent(failure) && !(failure instanceof Refused && failure.code === "no_rollup");
+const isIncurable = (failure) => isPermanent(failure) && !(failure instanceof Refused && ["no_rollup", FOREIGN_CODE].includes(failure.code));
 
 export class Stream {
   cursor;

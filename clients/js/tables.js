@@ -2,7 +2,7 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { addressBytes } from "./address.js";
-import { durationArgument, integerArgument, textArgument } from "./arguments.js";
+import { checkOptions, durationArgument, integerArgument, textArgument } from "./arguments.js";
 import { isPermanent } from "./endpoints.js";
 import { DsnError, Refused } from "./errors.js";
 import { encodeKey } from "./fields.js";
@@ -26,18 +26,11 @@ const PAGE_ROWS_MAX = 1000;
 const STATE_OPTIONS = ["final", "after", "waitMs"];
 const RANGE_OPTIONS = ["prefix", "low", "high", "descending", ...STATE_OPTIONS];
 
-/** @param {StateOptions} options @returns {Freshness} */
-export function freshnessArgument({ final = false, after, waitMs = WAIT_MS }) {
+/** @param {StateOptions} options @param {string[]} names @returns {Freshness} */
+export function freshnessArgument(options, names = STATE_OPTIONS) {
+  const { final = false, after, waitMs = WAIT_MS } = checkOptions(options, names);
   if (after !== undefined) integerArgument("after", after, 0n, BigInt(Number.MAX_SAFE_INTEGER));
   return { final, after: after === undefined ? after : Number(after), waitMs: durationArgument("waitMs", waitMs) };
-}
-
-/** A misspelt filter would select every row.
- * @param {StateOptions} options @param {string[]} names */
-function checkedOptions(options, names) {
-  const unknown = Object.keys(options).find((name) => !names.includes(name));
-  if (unknown !== undefined) throw new TypeError(`no option "${unknown}"; expected ${names.join(", ")}`);
-  return freshnessArgument(options);
 }
 
 /** @param {RangeOptions} options @param {number} limit @param {string | null} cursor @returns {Query} */
@@ -93,24 +86,24 @@ export class Table {
   /** @param {unknown} key @param {StateOptions} options */
   async get(key, options = {}) {
     const query = { filters: { key }, descending: false, limit: 1, cursor: null };
-    return (await this.#firstPage(query, checkedOptions(options, STATE_OPTIONS))).rows[0] ?? null;
+    return (await this.#firstPage(query, freshnessArgument(options))).rows[0] ?? null;
   }
 
   /** @param {RangeOptions & { limit?: number, cursor?: string | null }} options */
   async page(options = {}) {
-    const freshness = checkedOptions(options, ["limit", "cursor", ...RANGE_OPTIONS]);
+    const freshness = freshnessArgument(options, ["limit", "cursor", ...RANGE_OPTIONS]);
     return this.#firstPage(rangeQuery(options, options.limit ?? 100, options.cursor), freshness);
   }
 
   /** @param {RangeOptions & { pageSize?: number }} options */
   async *scan(options = {}) {
-    const freshness = checkedOptions(options, ["pageSize", ...RANGE_OPTIONS]);
+    const freshness = freshnessArgument(options, ["pageSize", ...RANGE_OPTIONS]);
     for await (const { rows } of this.#source.pages(this.name, rangeQuery(options, options.pageSize ?? 100), freshness)) yield* rows;
   }
 
   /** @param {StateOptions} options */
   async count(options = {}) {
-    const freshness = checkedOptions(options, STATE_OPTIONS);
+    const freshness = freshnessArgument(options);
     const known = (await this.#source.describe(this.name, freshness)).rows;
     if (known !== null) return known;
     let count = 0;

@@ -3,7 +3,7 @@
 import { blake2b } from "@noble/hashes/blake2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { addressText, readBase58 } from "./address.js";
-import { badArgument, bytesArgument, integerArgument } from "./arguments.js";
+import { badArgument, bytesArgument, checkOptions, integerArgument } from "./arguments.js";
 
 /** @typedef {import("./index.js").Ticket} Ticket */
 
@@ -42,7 +42,7 @@ export const fa2Token = (contract, tokenId) => tokenText(tokenBytes(`${contract}
 /** @param {Ticket} ticket */
 function readTicket(ticket) {
   if (!readBase58(ticket?.ticketer, CONTRACT_PREFIX, 20)) throw badArgument("ticketer", "a KT1 address", ticket?.ticketer);
-  const { ticketer, tokenId, metadata = null } = ticket;
+  const { ticketer, tokenId, metadata = null } = checkOptions(ticket, ["ticketer", "tokenId", "metadata"]);
   const hex = metadata === null ? null : bytesToHex(bytesArgument("metadata", metadata));
   return { ticketer, id: integerArgument("tokenId", tokenId, 0n, TICKET_ID_MAX), hex };
 }

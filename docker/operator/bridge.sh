@@ -159,6 +159,18 @@ inspect_receipt() {
     esac
 }
 
+# What the bridge with this fingerprint does with its originator's storage. Nothing for foreign code.
+storage_rule() {
+    case $1 in
+    # Written by scripts/fingerprints.py.
+    5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf) echo keeps ;;
+    36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8) echo keeps ;;
+    9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455) echo keeps ;;
+    f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407) echo discards ;;
+    # End of the fingerprints.
+    esac
+}
+
 # Exits unless the bridge has the code of bridge_v4.tz, or the override allows its code. cli/bridge/origination.c explains the steps.
 inspect_origination() {
     for pause in 0 1 1; do
@@ -174,11 +186,9 @@ inspect_origination() {
         esac
         return
     fi
-    case $(printf %s "$code" | sha256sum | cut -d ' ' -f 1) in
-    f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407) ;;
-    9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455 | \
-        36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8 | \
-        5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf)
+    case $(storage_rule "$(printf %s "$code" | sha256sum | cut -d ' ' -f 1)") in
+    discards) ;;
+    keeps)
         [ "${ALLOW_FOREIGN_BRIDGE:-}" != 1 ] || inspect_receipt
         refuse_code "foreign code or a version before 4"
         ;;

@@ -36,7 +36,7 @@ client_archives = []
 foreach language, names : {
   'python': ['pyproject.toml', 'dsn/__init__.py', 'dsn/errors.py', 'dsn/follow.py', 'dsn/network.py', 'dsn/proof.py',
     'dsn/py.typed', 'dsn/server.py', 'dsn/session.py',
-    'dsn/call_records.py', 'dsn/call_store.py', 'dsn/connections.py', 'dsn/payments.py', 'dsn/stop.py',
+    'dsn/call_records.py', 'dsn/call_store.py', 'dsn/connections.py', 'dsn/ed25519.py', 'dsn/payments.py', 'dsn/stop.py',
     'dsn/call_status.py', 'dsn/checksum.py', 'dsn/keys.py', 'dsn/receivers.py',
     'dsn/fields.py', 'dsn/node_reader.py', 'dsn/stored_tables.py', 'dsn/table_routes.py', 'dsn/tables.py',
     'dsn/deposit_checks.py', 'dsn/handovers.py',
@@ -45,6 +45,7 @@ foreach language, names : {
     'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
   'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js',
     'browser_store.js', 'call_records.js', 'file_store.d.ts', 'file_store.js', 'payments.js', 'time.js',
+    'ed25519.js', 'ed25519_node.js',
     'call_status.js', 'keys.js', 'receivers.js',
     'fields.js', 'node_reader.js', 'stored_tables.js', 'table_routes.js', 'tables.js',
     'deposit_checks.js', 'handovers.js',

@@ -18,6 +18,7 @@ from tests.lib import formats, proofs
 from tests.lib.package import ROOT, javascript
 from tests.lib.short import IS_SHORT
 
+from docs import verify_proof
 from dsn import proof as verifier
 
 SODIUM_FOLDER = subprocess.check_output(["pkg-config", "--variable=libdir", "libsodium"], text=True).strip()
@@ -201,30 +202,46 @@ def signatures():
     for i, key in enumerate(small):  # a key that anybody can sign for, as soon as k fits
         for s in range(8):
             yield formats.pack(key), formats.pack(formats.multiply(s, formats.BASE)) + formats.uint(s, 32), bytes([i])
+    for y in range(verifier.P, 2**255):  # second spellings, of which two have small order
+        for key in formats.uint(y, 32), formats.uint(y + 2**255, 32):
+            yield key, formats.pack(formats.BASE) + formats.uint(1, 32), b""
+    key, signature = proofs.signed_with(b"k" * 32, b"", 4711)
+    yield key, signature[:32] + formats.uint(verifier.number(signature[32:]) + verifier.ORDER, 32), b""
+    yield *proofs.signed_with(b"k" * 32, b"", 0), b""  # R is the neutral point
 
 
-def is_signed(key, signature, message):
+def is_signed(module, key, signature, message):
     try:
-        return verifier.is_signed(message, signature, key)
-    except verifier.ProofError:
+        return module.is_signed(message, signature, key)
+    except module.ProofError:
         return False
 
 
-def check_signatures():
-    taken = refused = 0
-    for key, signature, message in signatures():
-        judged = SODIUM.crypto_sign_verify_detached(signature, message, ctypes.c_ulonglong(len(message)), key) == 0
-        assert is_signed(key, signature, message) == judged, f"libsodium says {judged}: {key.hex()} {signature.hex()}"
-        taken, refused = taken + judged, refused + (not judged)
-    assert taken > 5 and refused > 50, f"{taken} taken, {refused} refused: these signatures show nothing"
-    print(f"{taken} signatures taken, {refused} refused, as by libsodium")
+def check_signatures(package):
+    """Each client has two ways to check the equation."""
+    asked = list(signatures())
+    judged = [SODIUM.crypto_sign_verify_detached(signature, message, ctypes.c_ulonglong(len(message)), key) == 0
+              for key, signature, message in asked]
+    verdicts = {module.__name__: [is_signed(module, *each) for each in asked] for module in (verifier, verify_proof)}
+    for name in "ed25519_node.js", "ed25519.js":
+        source = (package / "proof.js").read_text().replace("#ed25519", f"./{name}")
+        script = source + """console.log(JSON.stringify(JSON.parse(process.argv[1]).map((each) =>
+            isSigned(...each.reverse().map(hexToBytes)))));"""
+        given = json.dumps([[part.hex() for part in each] for each in asked])
+        verdicts[name] = json.loads(subprocess.check_output(["node", "--input-type=module", "-e", script, given],
+                                                            cwd=package))
+    for name, said in verdicts.items():
+        for (key, signature, _), ours, theirs in zip(asked, said, judged, strict=True):
+            assert ours == theirs, f"{name}: libsodium says {theirs}: {key.hex()} {signature.hex()}"
+    assert 5 < sum(judged) < len(judged) - 50, f"{sum(judged)} are taken: these signatures show nothing"
+    print(f"{sum(judged)} of {len(judged)} signatures taken, as by libsodium")
 
 
 def main():
-    check_signatures()
+    package = javascript(sys.argv[1])
+    check_signatures(package)
     asked = [example(), *cases(), *epochs(), *retired_keys(), *namespaces(), *files()]
     answers = {"python": [by_python(proof, committee) for _, proof, committee, _ in asked]}
-    package = javascript(sys.argv[1])
     answers["javascript"] = by_javascript(package, asked)
     wrong = 0
     for language, said in answers.items():

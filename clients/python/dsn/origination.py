@@ -13,7 +13,7 @@ from dsn.deposit_checks import refuse
 from dsn.errors import Error, Unreachable
 from dsn.server import Server
 
-# By the SHA-256 of the JSON that L1 has as the contract's `code`, without any white space.
+# Written by scripts/fingerprints.py.
 VERSIONS = {
     "5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf": 1,
     "36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8": 2,
@@ -21,6 +21,7 @@ VERSIONS = {
     "f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407": 4,
 }
 DISCARDS_STORAGE = 4  # the first version that does
+# End of the fingerprints.
 COPIES_MAX = 16  # of a big map that are followed: one for each contract that passed it on
 CODE_ATTEMPTS = 3
 CODE_PAUSE_SECONDS = 0.2

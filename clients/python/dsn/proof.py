@@ -22,7 +22,6 @@ import copy
 import functools
 import hashlib
 import http.client
-import itertools
 import json
 import pathlib
 import re
@@ -94,13 +93,27 @@ def decode(data: bytes) -> Point:
 BASE = decode(b"\x58" + 31 * b"\x66")
 
 
-def is_signed(message: bytes, signature: bytes, key: bytes) -> bool:
+def holds_by_hand(message: bytes, signature: bytes, key: bytes) -> bool:
     """R = S * BASE - k * A, byte for byte. All members use this very equation: under another one, honest readers could
-    disagree about a signature. Of A and R, those that vanish when multiplied by 8 would fit too much: refused."""
+    disagree about a signature."""
     r, s, a = signature[:32], number(signature[32:]), decode(key)
     k = number(hashlib.sha512(r + key + message).digest()) % ORDER
-    found = add(multiply(s, BASE), multiply(k, (-a[0], a[1], a[2], -a[3])))
-    return s < ORDER and encode(found) == r and all(multiply(8, point)[0] != 0 for point in (a, found))
+    return s < ORDER and encode(add(multiply(s, BASE), multiply(k, (-a[0], a[1], a[2], -a[3])))) == r
+
+
+if __name__ == "dsn.proof":  # as a file alone, this needs nothing but Python
+    from dsn.ed25519 import equation_holds
+else:
+    equation_holds = holds_by_hand
+
+ORDER_8_Y = 2707385501144840649318225287225658788936804267575313519463743609750303402022
+SMALL_ORDER_YS = (0, 1, P - 1, ORDER_8_Y, P - ORDER_8_Y)
+
+
+def is_signed(message: bytes, signature: bytes, key: bytes) -> bool:
+    """Of A and R, those that vanish when multiplied by 8 would fit too much: refused. So is a second spelling of y."""
+    ys = (number(point) & 2**255 - 1 for point in (key, signature[:32]))
+    return all(y < P and y not in SMALL_ORDER_YS for y in ys) and equation_holds(message, signature, key)
 
 
 # ---- who signed it? --------------------------------------------------------------------------------------------------
@@ -121,37 +134,51 @@ def check_certificate(data: bytes, digest: bytes, committee: Dict[str, Any]) -> 
 
 
 # ---- what did they sign? ---------------------------------------------------------------------------------------------
-def content(pages: Dict[bytes, bytes], root: bytes) -> Iterator[int]:
-    """The bytes below a tree's root, one by one, from their beginning: who began elsewhere could take a part of a
+def content(pages: Dict[bytes, bytes], root: bytes) -> Iterator[bytes]:
+    """The bytes below a tree's root, page by page, from their beginning: who began elsewhere could take a part of a
     transaction for another one. A page is 0 | size | bytes, or 1 | size | (0 | digest of a page)..."""
     need(root in pages, f"pages: {root.hex()} is missing")
     page = pages[root]
     if page[0] == 0:
-        yield from page[5:]
+        yield page[5:]
     else:
         for at in range(6, len(page), 33):
             yield from content(pages, page[at : at + 32])
 
 
-def take(stream: Iterator[int], count: int, lack: str = "the pre-block has nothing at this batch and offset") -> bytes:
-    taken = bytes(itertools.islice(stream, count))
-    need(len(taken) == count, lack)
-    return taken
+class Pieces:
+    """Reads what comes in pieces, and asks for none that it does not need."""
 
+    def __init__(self, pieces: Iterator[bytes], lack: str = "the pre-block has nothing at this batch and offset"):
+        self.pieces, self.lack = pieces, lack
+        self.data, self.at = bytearray(), 0
 
-def take_vector(stream: Iterator[int], *lack: str) -> bytes:
-    """length, seven bits in a byte, the lowest first, the highest bit set in all but the last | bytes."""
-    length, shift, byte = 0, 0, 128
-    while byte >= 128:
-        need(shift < 28, "a length is too long")
-        byte = take(stream, 1, *lack)[0]
-        length, shift = length | (byte & 127) << shift, shift + 7
-    return take(stream, length, *lack)
+    def has(self, count: int) -> bool:
+        while len(self.data) < self.at + count:
+            if (piece := next(self.pieces, None)) is None:
+                return False
+            del self.data[: self.at]
+            self.data += piece
+            self.at = 0
+        return True
 
+    def take(self, count: int) -> bytes:
+        need(self.has(count), self.lack)
+        self.at += count
+        return bytes(self.data[self.at - count : self.at])
 
-def take_transaction(stream: Iterator[int]) -> bytes:
-    need(take(stream, 1) == b"\x0a", "the batch has no transaction at this offset")
-    return take_vector(stream)
+    def take_vector(self) -> bytes:
+        """length, seven bits in a byte, the lowest first, the highest bit set in all but the last | bytes."""
+        length, shift, byte = 0, 0, 128
+        while byte >= 128:
+            need(shift < 28, "a length is too long")
+            byte = self.take(1)[0]
+            length, shift = length | (byte & 127) << shift, shift + 7
+        return self.take(length)
+
+    def take_transaction(self) -> bytes:
+        need(self.take(1) == b"\x0a", "the batch has no transaction at this offset")
+        return self.take_vector()
 
 
 # ---- whose turn was it? ----------------------------------------------------------------------------------------------
@@ -205,15 +232,15 @@ def count_namespaces(file: bytes) -> int:
 def read_handovers(data: bytes) -> Iterator[Tuple[bytes, bytes, bytes, bytes]]:
     """Header, certificate, body and file of each. A handover is header | certificate | length | body | length | file. In a
     group, 255 | count | (header | certificate)... of other namespaces precedes it."""
-    rest, cut = iter(data), "handovers: one is cut"
-    for tag in rest:
-        others = take(rest, 1, cut)[0] if tag == 255 else 0
-        need(tag != 255 or 0 < others < NAMESPACES_MAX, "handovers: a group has a wrong count")
-        stream, heads = rest if others else itertools.chain([tag], rest), []
+    rest = Pieces(iter([data]), "handovers: one is cut")
+    while rest.has(1):
+        is_group = rest.data[rest.at] == 255
+        others, heads = rest.take(2)[1] if is_group else 0, []
+        need(not is_group or 0 < others < NAMESPACES_MAX, "handovers: a group has a wrong count")
         for _ in range(others + 1):
-            header, count = take(stream, 153, cut), take(stream, 1, cut)
-            heads.append((header, count + take(stream, 1 + 65 * count[0], cut)))
-        body, file = take_vector(stream, cut), take_vector(stream, cut)
+            header, count = rest.take(153), rest.take(1)
+            heads.append((header, count + rest.take(1 + 65 * count[0])))
+        body, file = rest.take_vector(), rest.take_vector()
         for header, certificate in heads:
             need(header[97:133] == root_of(body) + bytes(4) and body[52:84] == digest_of(file), "handovers: one is none")
             yield header, certificate, body, file
@@ -397,9 +424,9 @@ def verify_with(fields: Any, lineage: Lineage, strict: bool, trust_retired_keys:
     check_certificate(certificate, digest_of(headers[-1]), signers)
 
     need(number(headers[0][129:133]) > 0, "headers: the first has no batches")  # a handover's payload is no manifest
-    manifest = content(pages, headers[0][97:129])
-    transactions = content(pages, [take(manifest, 32) for _ in range(batch + 1)][batch])
-    found = [take_transaction(transactions) for _ in range(offset + 1)][offset]
+    manifest = Pieces(content(pages, headers[0][97:129]))
+    transactions = Pieces(content(pages, [manifest.take(32) for _ in range(batch + 1)][batch]))
+    found = [transactions.take_transaction() for _ in range(offset + 1)][offset]
     need(found == transaction, "another transaction is at this batch and offset")
     index, timestamp = number(headers[0][9:17]), number(headers[0][89:97])
     proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)

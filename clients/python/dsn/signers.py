@@ -15,11 +15,9 @@ class TezosSigner:
 
     def __init__(self, key: str | bytes) -> None:
         self.scheme, secret = read_key(key)
-        try:
-            from cryptography.hazmat.primitives.asymmetric import ec, ed25519
-            from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-        except ImportError as error:
-            raise ImportError("TezosSigner needs the package cryptography: pip install cryptography") from error
+        from cryptography.hazmat.primitives.asymmetric import ec, ed25519
+        from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
         self._key: Any
         if self.scheme == "tz1":
             self._key = ed25519.Ed25519PrivateKey.from_private_bytes(secret[:32])

@@ -203,7 +203,7 @@ def forged_stream(cluster: LivingCluster) -> None:
     cluster.operate("next", "--output", motion, "--add", ",".join(str(cluster.member_file(n)) for n in (5, 6, 7, 8)),
                     "--remove", ",".join(member["name"] for member in text["authorities"]))
     change = motion.read_bytes()[:-2]  # without the empty quorum
-    header = first.header(10**6, bytes(32), verifier.root_of(verifier.take_vector(iter(change))), 0, 2**50)
+    header = first.header(10**6, bytes(32), verifier.root_of(verifier.Pieces(iter([change])).take_vector()), 0, 2**50)
     known = pathlib.Path(f"{cluster.committee}.handovers")
     known.write_bytes(header + first.certify(header, [0, 1, 2]) + change)
     said = expect_of_libdsn(cluster, "dsn_trust_retired_keys", "follow", 0, cluster.url(1, EXPORT))
