@@ -3,13 +3,16 @@
 #include <event2/event.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <time.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/http/http.h"
 #include "common/tezos/tezos.h"
 #include "common/wallet/wallet.h"
 
 #define INFO_PATH "/v1/rollup"
+#define PAUSE_US  250000u
 
 static bool checks_rollup;
 static char expected_rollup[BASE58_TEXT_MAX]; /* "": not known yet */
@@ -23,6 +26,17 @@ struct question {
     char *rollup;
 };
 
+/* Retry-After has seconds or a date. */
+static uint64_t read_retry_after_us(const char *value)
+{
+    struct tm date = {0};
+
+    if (value[strspn(value, "0123456789")] == '\0')
+        return u64_min(strtoull(value, NULL, 10), UINT32_MAX) * 1000000;
+    if (strptime(value, "%a, %d %b %Y %T GMT", &date) == NULL || timegm(&date) < 0) return 0;
+    return u64_minus((uint64_t)timegm(&date) * 1000000, clock_wall_us());
+}
+
 static void on_header(void *context, const char *name, const char *value)
 {
     const struct question *question = context;
@@ -31,6 +45,25 @@ static void on_header(void *context, const char *name, const char *value)
         (void)snprintf(question->rollup, HTTP_HEADER_BYTES_MAX + 1, "%s", value);
     if (strcasecmp(name, HTTP_HISTORY_HEADER) == 0)
         (void)snprintf(last_history, sizeof last_history, "%s", value);
+    if (strcasecmp(name, "Retry-After") == 0)
+        question->answer->retry_after_us = read_retry_after_us(value);
+}
+
+bool ask_is_passing(const struct answer *answer)
+{
+    const bool is_proxys = !json_is_string(json_object_get(answer->json, "code"));
+
+    return answer->code == 429 || (is_proxys && answer->code >= 502 && answer->code <= 504);
+}
+
+bool ask_pause(const struct answer *answer, uint64_t deadline_us)
+{
+    const uint64_t pause_us = answer->retry_after_us > 0 ? answer->retry_after_us : PAUSE_US;
+
+    if (clock_now_us() + pause_us >= deadline_us) return false;
+    (void)nanosleep(
+        &(struct timespec){(time_t)(pause_us / 1000000), (long)(pause_us % 1000000) * 1000}, NULL);
+    return true;
 }
 
 const char *ask_history(void)
@@ -46,8 +79,12 @@ static void on_done(void *context, const struct tezos_reply *reply)
                                                     JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     const char *refusal =
         reply->code == 0 ? reply->failure : json_string_value(json_object_get(json, "message"));
+    const json_int_t asked_ms = json_integer_value(json_object_get(json, "retry_after_ms"));
 
-    *question->answer = (struct answer){reply->code, json};
+    question->answer->code = reply->code;
+    question->answer->json = json;
+    if (asked_ms > 0)
+        question->answer->retry_after_us = u64_min((uint64_t)asked_ms, UINT32_MAX) * 1000;
     event_base_loopbreak(question->base);
     if (reply->code == 200 && json != NULL) return;
     if (refusal != NULL)
@@ -69,12 +106,12 @@ static enum status send_request(struct answer *ret_answer,
     struct tezos_call call = {0};
     struct tezos_client client = {
         .base = question.base,
-        .timeout_ms = (uint32_t)(server->timeout_us / 1000),
+        .timeout_ms = (uint32_t)u64_min(server->timeout_us / 1000, UINT32_MAX),
         .reply_bytes_max = 64u << 20,
     };
 
     CHECK(question.base != NULL);
-    *ret_answer = (struct answer){0, NULL};
+    *ret_answer = (struct answer){0};
     ret_rollup[0] = '\0';
     request.on_header = on_header;
     request.done = on_done;
@@ -125,7 +162,7 @@ static enum status exchange(struct answer *ret_answer,
                             struct error_line *error)
 {
     char header[HTTP_HEADER_BYTES_MAX + 1];
-    struct answer info = {0, NULL};
+    struct answer info = {0};
     struct error_line ignored;
     enum status status = send_request(ret_answer, header, server, request, error);
     const char *found = header[0] != '\0' ? header : rollup_in(request.path, ret_answer->json);
@@ -154,7 +191,7 @@ static enum status exchange(struct answer *ret_answer,
     if (is_foreign && !asks) status = ERR_CONFIG;
     if (is_foreign || (is_unnamed && found == NULL)) {
         json_decref(ret_answer->json);
-        *ret_answer = (struct answer){0, NULL};
+        *ret_answer = (struct answer){0};
     }
     json_decref(info.json);
     return status;

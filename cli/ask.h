@@ -68,9 +68,16 @@ enum status ask_kernel(bool *ret_passes,
 const char *ask_history(void);
 
 struct answer {
-    int code;     /* the HTTP status; 0: none */
-    json_t *json; /* of any status, or NULL; the caller frees it */
+    int code;                /* the HTTP status; 0: none */
+    json_t *json;            /* of any status, or NULL; the caller frees it */
+    uint64_t retry_after_us; /* the pause that the server or a proxy asks for; 0: none */
 };
+
+/* True for a 429, and for a proxy's answer that it has no server behind it now. */
+bool ask_is_passing(const struct answer *answer);
+
+/* Sleeps before the next attempt, for as long as the answer asks. False at once if the deadline comes first. */
+bool ask_pause(const struct answer *answer, uint64_t deadline_us);
 
 /* GET, or POST of a binary body that is not empty. `error` says why, unless the answer is JSON with status 200. ERR_CONFIG:
  * the server's flags are wrong. */

@@ -1,7 +1,6 @@
 #include "cli/call/sequencer_api.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 #include "cli/call/outcome_text.h"
 #include "common/clock.h"
@@ -9,7 +8,6 @@
 
 /* A sequencer answers within 10 s of a receipt. */
 #define ATTEMPT_US 15000000u
-#define PAUSE_US   250000u
 
 struct sequencer_api sequencer_api_make(struct server server)
 {
@@ -25,19 +23,6 @@ static struct server next_attempt(const struct sequencer_api *api)
     return server;
 }
 
-/* False if the deadline comes first. */
-static bool pause_after(const struct sequencer_api *api, const json_t *refusal)
-{
-    const json_int_t asked_ms = json_integer_value(json_object_get(refusal, "retry_after_ms"));
-    const uint64_t pause_us =
-        asked_ms > 0 ? u64_min((uint64_t)asked_ms, UINT32_MAX) * 1000 : PAUSE_US;
-
-    if (clock_now_us() + pause_us >= api->deadline_us) return false;
-    (void)nanosleep(
-        &(struct timespec){(time_t)(pause_us / 1000000), (long)(pause_us % 1000000) * 1000}, NULL);
-    return true;
-}
-
 enum status sequencer_api_read(struct answer *ret_answer,
                                const struct sequencer_api *api,
                                const char *path,
@@ -46,10 +31,10 @@ enum status sequencer_api_read(struct answer *ret_answer,
 {
     for (struct server server = api->server;; server = next_attempt(api)) {
         const enum status status = ask_bytes(ret_answer, &server, path, body, error);
+        const bool may_pass =
+            json_has_text(ret_answer->json, "code", "no_state") || ask_is_passing(ret_answer);
 
-        if (!json_has_text(ret_answer->json, "code", "no_state") ||
-            !pause_after(api, ret_answer->json))
-            return status;
+        if (!may_pass || !ask_pause(ret_answer, api->deadline_us)) return status;
         json_decref(ret_answer->json);
     }
 }
@@ -99,7 +84,7 @@ enum submission sequencer_api_submit(json_t **ret_json,
         const bool is_refusal = status != OK || !is_transient(answer.code);
         if (is_refusal && (!may_run || refuses_every_copy(answer.json))) return SUBMISSION_REFUSED;
         may_run = may_run || !is_untaken(&answer);
-        if (!pause_after(api, answer.json))
+        if (!ask_pause(&answer, api->deadline_us))
             return may_run ? SUBMISSION_UNKNOWN : SUBMISSION_REFUSED;
         json_decref(answer.json);
     }
@@ -132,7 +117,7 @@ enum status sequencer_api_outcome(json_t **ret_outcome,
         }
         const bool is_done = is_found && (!is_final || json_has_text(outcome, "finality", "final"));
         const bool is_refusal = !is_transient(answer.code) && answer.code != 404;
-        goes_on = !is_done && !is_refusal && pause_after(api, answer.json);
+        goes_on = !is_done && !is_refusal && ask_pause(&answer, api->deadline_us);
         json_decref(answer.json);
         if (is_done) return OK;
         if (is_refusal) return answer.code == 400 ? ERR_CONFIG : ERR_IO;
@@ -180,7 +165,7 @@ enum call_status sequencer_api_call_status(json_t **ret_outcome,
                                  is_unknown ? "unknown: this sequencer lacks the history to tell"
                                             : "pending: no final answer within --timeout");
         const bool is_done = status != CALL_STATUS_UNDECIDED || asked != OK || is_unknown ||
-                             !is_transient(answer.code) || !pause_after(api, answer.json);
+                             !is_transient(answer.code) || !ask_pause(&answer, api->deadline_us);
         *ret_outcome = is_done && status != CALL_STATUS_UNDECIDED && status != CALL_STATUS_NEVER
                            ? json_incref(json_object_get(answer.json, "outcome"))
                            : NULL;

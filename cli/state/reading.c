@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "cli/call/outcome_text.h"
 #include "cli/fail.h"
@@ -11,7 +10,6 @@
 
 /* A server waits up to 10 s for --after, and a final read then asks the rollup node. */
 #define ATTEMPT_US 30000000u
-#define PAUSE_US   250000u
 
 enum status reading_init(struct reading *reading, const struct reading_flags *flags)
 {
@@ -92,11 +90,10 @@ enum status reading_ask(json_t **ret_answer, struct reading *reading)
         if (is_wrong && status == OK && json_text_of(answer.json, "message")[0] != '\0')
             (void)error_line_set(&reading->error, ERR_CONFIG, "%s",
                                  json_text_of(answer.json, "message"));
+        const bool may_pass = answer.code == 503 || ask_is_passing(&answer);
         json_decref(answer.json);
         if (is_wrong) return ERR_CONFIG;
-        if (answer.code != 503 && answer.code != 429) return ERR_IO;
-        if (clock_now_us() + PAUSE_US >= reading->deadline_us) return ERR_IO;
-        (void)usleep(PAUSE_US);
+        if (!may_pass || !ask_pause(&answer, reading->deadline_us)) return ERR_IO;
     }
 }
 

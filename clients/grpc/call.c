@@ -99,14 +99,28 @@ static const char *explain(const char *details)
     return details;
 }
 
+/* A proxy that answers in plain HTTP with one of these has not passed the call on. gRPC reports them like a lost answer, and
+ * has the status only in its text. */
+static void take_proxy_refusal(struct client_event *event,
+                               const struct ending *ending,
+                               const char *details)
+{
+    if (strcmp(details, "Received http2 header with status: 413") == 0)
+        event->code = CLIENT_INVALID_ARGUMENT;
+    if (strcmp(details, "Received http2 header with status: 429") != 0) return;
+    event->code = CLIENT_RESOURCE_EXHAUSTED;
+    event->retry_ms = (uint32_t)number_of(&ending->trailing, "retry-after", 6) * 1000;
+}
+
 void ending_take(struct client_event *event, struct ending *ending)
 {
     char *details = grpc_slice_to_c_string(ending->details);
 
     event->code = (int)ending->code;
     snprintf(event->text, sizeof event->text, "%s", explain(details));
-    gpr_free(details);
     event->retry_ms = (uint32_t)number_of(&ending->trailing, "retry-after-ms", 9);
+    take_proxy_refusal(event, ending, details);
+    gpr_free(details);
     event->oldest_id = number_of(&ending->trailing, "dsn-oldest-id", 19);
     event->is_foreign =
         event->code == CLIENT_NOT_FOUND ||

@@ -4,6 +4,8 @@ if get_option('b_sanitize') == 'none'
     test('clients_' + name, find_program('test_' + name + '.py'),
       args: [meson.current_build_dir() / name], suite: ['interop', 'ci'], timeout: 600)
   endforeach
+  test('clients_cases', find_program('test_cases.py'), args: [meson.project_build_root(), meson.current_build_dir() / 'cases'],
+    depends: [dsn_tool, libdsn_probe], suite: ['interop', 'ci'], timeout: 600)
   test('clients_paying_once', find_program('test_paying_once.py'), suite: ['interop', 'ci'], timeout: 600)
   test('clients_js_rollup', find_program('wallets/run.py'), args: [meson.current_build_dir() / 'wallets'],
     suite: ['interop', 'ci'], timeout: 600)

@@ -4,7 +4,6 @@
 The encoder and signers against vectors from Taquito and ethers; retries, reads and streams against stub servers that
 fail in a fixed order."""
 
-import concurrent.futures
 import contextlib
 import http.server
 import json
@@ -37,7 +36,6 @@ PINNED = {"address": INFO["address"], "bridge": CONTRACT}
 TZA = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU"
 ORIGINATIONS = json.loads(lzma.decompress((ROOT / "tests/golden/originations.json.xz").read_bytes()))
 SCRIPT = ORIGINATIONS["bridge_v4 with everything"]["script"]
-RETRIES = json.loads((ROOT / "tests/clients/retry_cases.json").read_text())
 TOKEN = f"{CONTRACT}:7"
 HANG_UP = 0, None
 UNCERTAIN = 504, {"code": "uncertain", "message": "no answer"}
@@ -50,16 +48,6 @@ def ordered(**fields):
 
 def refused(cause):
     return 422, {"code": "refused", "message": cause, "outcome": outcome(status="failed", cause=cause, reason="why")}
-
-
-def table_answer(name):
-    answer = RETRIES["answers"][name]
-    if "outcome" in answer:
-        return answer["code"], outcome(**answer["outcome"])
-    body = {"hash": ALICE["hash"]} | answer.get("body", {})
-    if body.get("outcome") is not None:
-        body["outcome"] = outcome(**body["outcome"])
-    return answer.get("code", 0), body, *([answer["retry_after"]] if "retry_after" in answer else [])
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -191,19 +179,11 @@ class Client(Stubbed):
         self.assertEqual((len(signed), signed[0].max_fee), (1, 20 + 124 + 100))
         self.assertIn(signed[0].expires - INFO["time_ms"] // 1000, range(600, 660))
 
-    def test_errors_say_whether_the_call_may_run(self):
-        cases = (([UNCERTAIN], dsn.Unsure), ([HANG_UP, refused("fee")], dsn.Unsure), ([BUSY], dsn.Refused),
-                 ([refused("fee")], dsn.Rejected), ([BUSY, refused("expired")], dsn.Rejected),
-                 ([HANG_UP, refused("signature")], dsn.Rejected))
-        for answers, kind in cases:
-            count, server = len(answers), self.stub(transactions=answers)
-            with self.assertRaises(dsn.Error) as caught:
-                dsn.Rollup(*[server.url] * count, timeout=60).send(SIGNED, wait=0)
-            self.assertEqual((type(caught.exception), caught.exception.transaction), (kind, SIGNED))
-        self.assertRaisesRegex(ValueError, "expected a wallet call", dsn.Rollup(server.url).send, b"hello")
+    def test_bytes_that_are_no_call_are_never_sent(self):
+        self.assertRaisesRegex(ValueError, "expected a wallet call", dsn.Rollup(self.stub().url).send, b"hello")
 
     def test_a_token_that_may_only_submit_gets_the_outcome_with_another_copy(self):
-        server = self.stub(transactions=[table_answer("ordered_without_outcome"), ordered()],
+        server = self.stub(transactions=[(200, {"hash": ALICE["hash"], "preblock": 7, "outcome": None}), ordered()],
                            **{f"outcomes/{ALICE['hash']}": [(403, {"code": "forbidden", "message": "no right"})]})
         self.assertTrue(dsn.Rollup(server.url, timeout=60).send(SIGNED, wait=600).ok)
 
@@ -471,9 +451,10 @@ class Bridge(Stubbed):
 
     def test_an_expired_forced_copy_gives_the_outcome_of_the_copy_that_ran(self):
         expired = outcome(hash=ALICE["hash"], status="refused", cause="expired")
-        for status, by_hash in ("no_route", outcome()), ("applied", expired):
+        applied = {"hash": ALICE["hash"], "status": "applied", "message": "", "outcome": outcome(finality="final")}
+        for status, by_hash in ((404, {"code": "not_found", "message": ""}), outcome()), ((200, applied), expired):
             server = self.stub(**{"outcomes/item-1": [(200, expired)], f"outcomes/{ALICE['hash']}": [(200, by_hash)],
-                                  "call-status": [table_answer(status)]})
+                                  "call-status": [status]})
             self.assertTrue(on_tezos(server).force(SIGNED, send=list).ok)
 
     def test_a_withdrawal_of_a_token_and_one_that_was_undone(self):
@@ -562,56 +543,8 @@ class Command(Stubbed):
         self.assertIn("valid checksum", self.call(server, "--action", "a", key=ALICE["secret_key"][:-1]).stderr)
         self.assertEqual(server.sent(), [])
 
-
-class Retries(Stubbed):
-    def cases(self, kind, route):
-        """Each with a server for Python, and the finished command. The commands mostly pause, so they run together."""
-        def serve(case):
-            return self.stub(**{route: [*map(table_answer, case["answers"])],
-                                f"outcomes/{ALICE['hash']}": [*map(table_answer, case.get("lookups", ["no_route"]))]})
-
-        def run(case):
-            server = serve(case)
-            words = "--signed" if kind == "send" else "--status", SIGNED.hex(), "--sequencer-url", server.url
-            return server, subprocess.run([DSN, "call", *words, "--timeout", "1s" if case.get("times_out") else "10m"],
-                                          capture_output=True, text=True, timeout=120, check=False)
-
-        with concurrent.futures.ThreadPoolExecutor(len(RETRIES[kind])) as pool:
-            finished = list(pool.map(run, RETRIES[kind]))
-        for case, (other, done) in zip(RETRIES[kind], finished, strict=True):
-            server = serve(case)
-            yield case, server, done
-            if "lookups" in case:
-                self.assertEqual([len(server.sent()), len(other.sent())], [len(case["answers"])] * 2, case)
-            bodies = {(path, body) for path, _, body in server.requests + other.requests if body}
-            self.assertEqual(bodies, {(f"/v1/{route}", SIGNED)}, case)
-
-    def test_sending(self):
-        for case, server, done in self.cases("send", "transactions"):
-            try:
-                is_ok = dsn.Rollup(server.url, timeout=60).send(SIGNED, wait=0.2 if case.get("times_out") else 600).ok
-                result = "applied" if is_ok else "not applied"
-            except dsn.Error as error:
-                result = type(error).__name__
-                self.assertEqual(error.transaction, SIGNED)
-            self.assertEqual(result, case["result"], case)
-            self.assertEqual(done.returncode, {"applied": 0, "Unsure": 3}.get(result, 1), case)
-            self.assertEqual(f"--status {SIGNED.hex()}" in done.stderr, result != "applied", case)
-            if result == "Refused":
-                self.assertRegex(done.stderr, "(budget is spent|no member took it)\n.*not taken.* 86400 s")
-
-    def test_asking(self):
-        for case, server, done in self.cases("status", "call-status"):
-            try:
-                answer = dsn.Rollup(server.url, timeout=60).call_status(SIGNED, 0 if case.get("times_out") else 600)
-                result = answer.status, answer.may_sign_again
-            except dsn.Error as error:
-                result = type(error).__name__, False
-            self.assertEqual(result, (case["result"], case.get("may_sign_again", False)), case)
-            self.assertEqual(done.returncode, 4 if result[1] else 0 if result[0] == "applied" else 3, case)
-
     def test_the_command_waits_for_the_copy_that_ran(self):
-        server = self.stub(transactions=[table_answer("ordered_other_signature")],
+        server = self.stub(transactions=[ordered(hash="1" * 64)],
                            **{"outcomes/" + "1" * 64: [(200, outcome(finality="final"))]})
         subprocess.run([DSN, "call", "--signed", SIGNED.hex(), "--final", "--sequencer-url", server.url],
                        capture_output=True, timeout=120, check=True)

@@ -120,30 +120,3 @@ test("close() ends a loop that waits, and its connection", { timeout: 12_000 }, 
   await closed;
   assert.equal(updates.cursor, "1.0");
 });
-
-test("a stream fails when no URL answers within its patience", async (t) => {
-  const server = await serve(t, { "/v1/outcomes": inTurn(stream([["1.0", "head", {}]], true), disconnect) });
-  const updates = await new Rollup(server.url).events({ patienceMs: 200 });
-  await assert.rejects(updates[Symbol.asyncIterator]().next(), { name: "Unreachable" });
-});
-
-test("a stream outlasts outages, also at its start, and says so until another network ends it", async (t) => {
-  const proxy = (status) => ({ response }) => void (response.removeHeader("DSN-Rollup"), response.writeHead(status).end("<html>"));
-  const server = await serve(t, { "/v1/outcomes": inTurn(disconnect, proxy(404), stream([["1.0", "head", {}]], true),
-    stream([["2.0", "final", outcomeOf()], ["2.5", "final", {}]]), proxy(502), stream([["3.0", "final", outcomeOf()]], true),
-    refuse(409, "bad_cursor", {}, { "DSN-Rollup": `sr1${"x".repeat(33)}` })) });
-  const seen = [];
-  const updates = await new Rollup(server.url).events({ onStatus: (status, cause) => seen.push(status + (cause ? "!" : "")) });
-  await assert.rejects(async () => {
-    for await (const { cursor } of updates) seen.push(`${cursor} ${updates.status}`);
-  }, { code: "wrong_rollup" });
-  assert.deepEqual([...seen, updates.status], ["offline!", "online", "2.0 online", "offline!", "online", "3.0 online", "closed"]);
-});
-
-test("a signal closes a stream that was never connected, also during a long pause", async (t) => {
-  const server = await serve(t, { "/v1/outcomes": refuse(503, "no_state", {}, { "Retry-After": "9999999" }) });
-  const closing = new AbortController();
-  const updates = await new Rollup(server.url).events({ signal: closing.signal, onStatus: () => setTimeout(() => closing.abort(), 20) });
-  for await (const update of updates) assert.fail(update.name);
-  assert.deepEqual([updates.status, server.seen("/v1/outcomes").length], ["closed", 1]);
-});

@@ -1,14 +1,13 @@
 // A call is signed once, and its bytes are sent until an endpoint gives the outcome.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { InMemorySigner } from "@taquito/signer";
-import { Rejected, Rollup, wasApplied } from "dsn";
+import { Rejected, Rollup } from "dsn";
 import { INFO, VECTORS, disconnect, hang, hashOf, hex, inTurn, ordered, outcomeOf, refuse, serve } from "./mock.js";
 
 const POST = "/v1/transactions";
-const { secret_key, transaction, hash } = VECTORS.calls[0];
+const { secret_key, transaction } = VECTORS.calls[0];
 const noFee = refuse(422, "refused", { outcome: outcomeOf({ status: "failed", cause: "fee", reason: "no balance" }) });
 const bodiesOf = (...servers) => servers.flatMap((server) => server.seen(POST)).map(({ body }) => hex(body));
 
@@ -53,15 +52,6 @@ test("a refusal by the admission check has the reason and the bytes", async (t) 
   assert.match(error.message, /no balance/);
 });
 
-test("a refusal does not end a call whose earlier copy may run", async (t) => {
-  const late = await serve(t, { [POST]: inTurn(disconnect, noFee, ordered()) });
-  assert.equal((await new Rollup(late.url).send(transaction)).status, "applied");
-  const never = await serve(t, { [POST]: inTurn(disconnect, noFee) });
-  await assert.rejects(new Rollup(never.url).send(transaction, { waitMs: 500 }), { name: "Unsure", hash });
-  const forged = await serve(t, { [POST]: inTurn(disconnect, refuse(422, "refused", { outcome: outcomeOf({ cause: "signature" }) })) });
-  await assert.rejects(new Rollup(forged.url).send(transaction), { name: "Rejected" });
-});
-
 test("a call that nobody took is not reported as unsure", async (t) => {
   for (const [status, code] of [[503, "consensus_down"], [503, "sequencer_down"], [401, "unauthenticated"]]) {
     const server = await serve(t, { [POST]: refuse(status, code) });
@@ -69,47 +59,11 @@ test("a call that nobody took is not reported as unsure", async (t) => {
   }
 });
 
-test("Retry-After is obeyed", async (t) => {
-  const server = await serve(t, { [POST]: inTurn(refuse(429, "busy", {}, { "Retry-After": "1" }), ordered()) });
-  const start = Date.now();
-  await new Rollup(server.url).send(transaction);
-  assert.ok(Date.now() - start >= 990);
-});
-
 test("bytes that are no call are never sent", async (t) => {
   const server = await serve(t);
   await assert.rejects(new Rollup(server.url).send(hex("hello")), /expected a wallet call/);
   assert.deepEqual(bodiesOf(server), []);
 });
-
-const RETRIES = JSON.parse(readFileSync(new URL("retry_cases.json", import.meta.url)));
-
-function tableAnswer(name) {
-  const { code, body, outcome, retry_after } = RETRIES.answers[name];
-  if (!code) return disconnect;
-  if (outcome) return () => outcomeOf(outcome);
-  const text = JSON.stringify({ hash, ...body, ...(body.outcome && { outcome: outcomeOf(body.outcome) }) });
-  return ({ response }) => void response.writeHead(code, retry_after ? { "Retry-After": retry_after } : {}).end(text);
-}
-
-for (const { answers, lookups = [], result, times_out } of RETRIES.send) {
-  test(`sending: ${[...answers, ...lookups].join(", ")}`, async (t) => {
-    const server = await serve(t, { [POST]: inTurn(...answers.map(tableAnswer)), [`/v1/outcomes/${hash}`]: inTurn(...lookups.map(tableAnswer)) });
-    const got = await new Rollup(server.url).send(transaction, { waitMs: times_out ? 200 : 600_000 })
-      .then((outcome) => (wasApplied(outcome) ? "applied" : "not applied"), (error) => hex(error.transaction) === transaction && error.name);
-    assert.deepEqual([got, [...new Set(bodiesOf(server))]], [result, [transaction]]);
-    if (lookups.length > 0) assert.equal(bodiesOf(server).length, answers.length);
-  });
-}
-
-for (const { answers, result, times_out, may_sign_again = false } of RETRIES.status) {
-  test(`asking: ${answers.join(", ")}`, async (t) => {
-    const server = await serve(t, { "/v1/call-status": inTurn(...answers.map(tableAnswer)) });
-    const got = await new Rollup(server.url).callStatus(transaction, { waitMs: times_out ? 0 : 600_000 })
-      .then(({ status, maySignAgain }) => [status, maySignAgain], (error) => [error.name, false]);
-    assert.deepEqual([got, bodiesOf(server)], [[result, may_sign_again], []]);
-  });
-}
 
 test("a refusal drops the cached fees, and a new kind of wallet is noticed", async (t) => {
   const signer = new InMemorySigner(secret_key);

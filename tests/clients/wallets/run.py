@@ -23,7 +23,7 @@ def main(folder):
     client.unlink(missing_ok=True)
     client.symlink_to(javascript(folder / "client"))
     for path in [*VECTORS.values(), ROOT / "tests/clients/receivers.json", ROOT / "tests/clients/keys.json",
-                 ROOT / "tests/clients/retry_cases.json", *CONTRACTS.values()]:
+                 *CONTRACTS.values()]:
         shutil.copy(path, folder)
     shutil.copytree(ROOT / "tests/golden/call_store_v1", folder / "call_store_v1", dirs_exist_ok=True)
     (folder / "originations.json").write_bytes(lzma.decompress(ORIGINATIONS.read_bytes()))
