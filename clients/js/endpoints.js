@@ -100,10 +100,12 @@ export class RollupEndpoints extends Endpoints {
     this.positions = positions;
   }
 
-  /** `attempt` gets the position in the server's history. It is repeated if its failure shows another history.
+  /** `attempt` gets the position in the `given` history, or else in the server's. Then it is repeated if its failure shows another.
    * @template T
-   * @param {Server} server @param {(seen: import("./positions.js").Position) => Promise<T>} attempt @returns {Promise<T>} */
-  async readAt(server, attempt) {
+   * @param {Server} server @param {string | undefined} given
+   * @param {(seen: import("./positions.js").Position) => Promise<T>} attempt @returns {Promise<T>} */
+  async readAt(server, given, attempt) {
+    if (given) return attempt(this.positions.of(given));
     const { history } = server;
     try {
       return await attempt(this.positions.of(history));

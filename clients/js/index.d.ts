@@ -254,7 +254,7 @@ export interface Table<Key = Fields, Value = Fields> {
   get(key: KeyArgument<Key>, options?: StateOptions): Promise<Row<Key, Value> | null>;
 
   /** Rows of one state. For the next ones, pass the page's `cursor` with the same other options. `limit` is 1 to 1,000, and by
-   * default 100. */
+   * default 100. A cursor from before a change of the chain is `Refused` (409 wrong_chain). */
   page(options?: RangeOptions<Key> & { limit?: number; cursor?: string | null }): Promise<RowPage<Key, Value>>;
 
   /** Each key of the range once, in order. Later rows can be of a later state. `waitMs` is for each page. */
@@ -291,6 +291,8 @@ export interface RowPage<Key = Fields, Value = Fields> {
   /** Of the next page; null after the last one. A page before that can be short or empty. */
   cursor: string | null;
   preblock: number;
+  /** In which `preblock` counts. Null from a rollup node. */
+  history: string | null;
   finality: "optimistic" | "final";
 }
 
@@ -423,6 +425,8 @@ export interface StateOptions extends Wait {
   final?: boolean;
   /** The state has at least this pre-block. The default is that of the newest outcome returned. */
   after?: number;
+  /** Of the state or page that gave `after`. Another chain is then `Refused` (409 wrong_chain). Not for a `NodeReader`. */
+  history?: string | null;
 }
 
 export interface HistoryOptions extends Wait {
@@ -447,6 +451,8 @@ export interface EventOptions {
   token?: string;
   /** A cursor or a pre-block's index. The default is the present. */
   after?: string | number;
+  /** Of the state or page that gave that index. Another chain is then `Refused` (409 wrong_chain). */
+  history?: string | null;
   /** The stream fails when no URL has answered for so long. By default it never does. */
   patienceMs?: number;
   /** Called at each change, from the first attempt on. */
@@ -609,6 +615,8 @@ export interface Outcome {
 
 export interface State {
   preblock: number;
+  /** In which `preblock` counts. Null from a rollup node. */
+  history: string | null;
   finality: "optimistic" | "final";
   value: Uint8Array | null;
 }

@@ -10,7 +10,7 @@ import { expect } from "./outcome.js";
 import { readAddress } from "./rollup_server.js";
 import { Origin, Server, readJson } from "./server.js";
 import { ABOVE_ALL, BadTable, LEAF_BYTES, LEAVES_IN_VALUE, LIST_PATH, StoredTable, findMoved, parseList } from "./stored_tables.js";
-import { Table, encodeFilters, findTable, freshnessArgument, isLasting, refusal, stateNumber } from "./tables.js";
+import { Table, encodeFilters, findTable, freshnessArgument, isLasting, refusal, splitCursor, stateNumber } from "./tables.js";
 import { numberOf } from "./tokens.js";
 
 /** @import { RollupOptions, RowPage, State, StateOptions, TableInfo } from "./index.js" */
@@ -100,7 +100,7 @@ async function readValue(block, path) {
   const value = await block.value(path);
   const moved = value ? null : await findMoved(path, () => block.value(LIST_PATH));
   const row = moved && (await (await new StoredTable(block, moved.declared).open()).get(moved.key));
-  return { preblock: block.preblock, finality: block.finality, value: row === null ? value : hexToBytes(row) };
+  return { preblock: block.preblock, finality: block.finality, value: row === null ? value : hexToBytes(row), history: null };
 }
 
 /** @param {Block} block @param {Declaration} declared @returns {Promise<TableInfo>} */
@@ -148,7 +148,7 @@ async function readPage(block, name, query) {
   }
   const rows = entries.slice(0, query.limit).map(([key, value]) => ({ key: decodeFields(declared.key, key), value: decodeFields(declared.value, value) }));
   const cursor = entries.length > query.limit ? entries[query.limit - 1][0] : null;
-  return { rows, cursor, preblock: block.preblock, finality: block.finality };
+  return { rows, cursor, preblock: block.preblock, finality: block.finality, history: null };
 }
 
 /** The Source of a NodeReader. */
@@ -165,7 +165,8 @@ class Nodes {
   /** Uses the block `kept` for as long as its node serves it, and else one that is no older.
    * @template T
    * @param {(block: Block) => Promise<T>} use @param {Freshness} freshness @param {Block | null} kept @returns {Promise<[T, Block]>} */
-  read(use, { final, after = 0, waitMs }, kept = null) {
+  read(use, { final, after = 0, history, waitMs }, kept = null) {
+    if (history) throw new TypeError("history: a rollup node has only L1's state, and names no history");
     const [least, end] = [Math.max(after, kept?.preblock ?? 0), performance.now() + waitMs];
     /** @param {Server} server @param {number} ms @returns {Promise<[T, Block]>} */
     const attempt = async (server, ms) => {
@@ -194,14 +195,15 @@ class Nodes {
 
   /** @param {string} name @param {Query} query @param {Freshness} freshness */
   async *pages(name, query, freshness) {
-    let { cursor } = query;
+    let [cursor] = splitCursor(query.cursor);
+    const suffix = query.cursor?.slice(cursor?.length) ?? ""; // a server's history, which it checks when the scan returns there
     /** @type {Block | null} */
     let kept = null;
     do {
       /** @type {[RowPage, Block]} */
       const [page, used] = await this.read((block) => readPage(block, name, { ...query, cursor }), freshness, kept);
       [cursor, kept] = [page.cursor, used];
-      yield page;
+      yield { ...page, cursor: cursor && cursor + suffix };
     } while (cursor !== null);
   }
 }

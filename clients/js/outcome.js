@@ -35,9 +35,9 @@ export function readInfo(said) {
   return said;
 }
 
-/** @param {any} said @returns {import("./index.js").State} */
-export function readState({ preblock, finality, value }) {
-  return { preblock, finality, value: value === null ? null : hexToBytes(value) };
+/** @param {any} said @param {string | null} history @returns {import("./index.js").State} */
+export function readState({ preblock, finality, value }, history) {
+  return { preblock, finality, value: value === null ? null : hexToBytes(value), history };
 }
 
 /** @param {any} said @param {number} preblockMin @returns {import("./index.js").Page} */

@@ -22,7 +22,7 @@ import { accountOf, addressOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
 import { TableRoutes, askState } from "./table_routes.js";
-import { Table, freshnessArgument, isLasting, stateNumber } from "./tables.js";
+import { Table, freshnessArgument, historyArgument, isLasting, stateNumber } from "./tables.js";
 import { pause } from "./time.js";
 import { AMOUNT_MAX, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
@@ -249,7 +249,7 @@ export class Rollup {
   async state(path, options = {}) {
     textArgument("path", path, /^\//, "a path such as /state/app/NAME");
     const freshness = freshnessArgument(options);
-    return this.#readState((server, ms, after) => askState(server, ms, after, freshness.final)("/v1/state", { path }, readState), freshness);
+    return this.#readState((server, ms, after) => askState(server, ms, after, freshness)("/v1/state", { path }, readState), freshness);
   }
 
   /** @param {StateOptions} options */
@@ -288,13 +288,13 @@ export class Rollup {
 
   /** @param {EventOptions} options */
   async events(options = {}) {
-    const { account, event, kind, token, after, patienceMs = Infinity, signal, onStatus } =
-      checkOptions(options, ["account", "event", "kind", "token", "after", "patienceMs", "signal", "onStatus"]);
+    const { account, event, kind, token, after, history, patienceMs = Infinity, signal, onStatus } =
+      checkOptions(options, ["account", "event", "kind", "token", "after", "history", "patienceMs", "signal", "onStatus"]);
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
     return new Stream(this.#endpoints, { account, event, kind, token }, cursor, { patienceMs: durationArgument("patienceMs", patienceMs),
-      signal: signalArgument(signal), onStatus: functionArgument("onStatus", onStatus) }).connect();
+      history: historyArgument(history), signal: signalArgument(signal), onStatus: functionArgument("onStatus", onStatus) }).connect();
   }
 
   // ---- the bridge -------------------------------------------------------------------------------
@@ -391,8 +391,8 @@ export class Rollup {
    * @template T
    * @param {(server: Server, ms: number, least: Position) => Promise<T>} attempt
    * @param {import("./tables.js").Freshness} freshness @returns {Promise<T>} */
-  #readState(attempt, { final, after, waitMs }) {
-    return this.#endpoints.retry((server, ms) => this.#endpoints.readAt(server, async (seen) => {
+  #readState(attempt, { final, after, history, waitMs }) {
+    return this.#endpoints.retry((server, ms) => this.#endpoints.readAt(server, history, async (seen) => {
       if (after !== undefined) return attempt(server, ms, { ...seen, preblock: after });
       if (!final) await this.#checkItem(server, seen, ms);
       return attempt(server, ms, seen);

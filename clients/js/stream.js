@@ -8,7 +8,7 @@ import { FOREIGN_CODE, blame } from "./server.js";
 import { pause } from "./time.js";
 
 /** @typedef {import("./index.js").Update} Update */
-/** @typedef {{ patienceMs: number, signal?: AbortSignal, onStatus?: import("./index.js").EventOptions["onStatus"] }} Options */
+/** @typedef {{ patienceMs: number, history?: string, signal?: AbortSignal, onStatus?: import("./index.js").EventOptions["onStatus"] }} Options */
 
 const SILENCE_MS = 15_000; // three of the sequencer's heartbeats
 const RECONNECT_MS = 50; // doubles while connections break after their first event
@@ -19,6 +19,10 @@ const UPDATES = ["optimistic", "changed", "final"];
  * @param {Error} failure */
 const isIncurable = (failure) => isPermanent(failure) && !(failure instanceof Refused && ["no_rollup", FOREIGN_CODE].includes(failure.code));
 
+/** Unlike a cursor, it names no history. 0 is in every one.
+ * @param {string} cursor */
+const isIndex = (cursor) => /^\d+$/.test(cursor) && cursor !== "0";
+
 export class Stream {
   cursor;
   /** @type {"online" | "offline" | null} Null until the first attempt has ended. */
@@ -26,7 +30,7 @@ export class Stream {
   #endpoints;
   #filters;
   #options;
-  #history = ""; // of the connection
+  #history; // of the connection; before the first, a bare index is taken for one of the history that the client saw last
   /** @type {Set<string>} A server that lags may still serve one of these histories. */
   #left = new Set();
   #closing = new AbortController();
@@ -46,6 +50,7 @@ export class Stream {
     this.#endpoints = endpoints;
     this.#filters = filters;
     this.#options = options;
+    this.#history = isIndex(cursor) ? endpoints.servers[endpoints.preferred].history : "";
     options.signal?.addEventListener("abort", this.#onAbort);
     if (options.signal?.aborted) this.close();
   }
@@ -84,7 +89,8 @@ export class Stream {
       return [await this.#open(server, this.cursor)];
     } catch (failure) {
       const isNew = earlier && !["", earlier, ...this.#left].includes(server.history);
-      if (!(isNew && failure instanceof Refused && failure.code === "bad_cursor")) throw failure;
+      const lostCodes = this.#options.history ? ["bad_cursor"] : ["bad_cursor", "wrong_chain"];
+      if (!(isNew && failure instanceof Refused && lostCodes.includes(failure.code))) throw failure;
     }
     const first = await this.#open(server, "0");
     this.#left.add(earlier);
@@ -96,7 +102,8 @@ export class Stream {
     const { signal } = this.#closing;
     if (signal.aborted) throw new Unreachable("the stream is closed");
     this.#server = server;
-    this.#events = readEvents(server, withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined }), signal);
+    const history = (isIndex(cursor) && (this.#options.history ?? this.#history)) || undefined;
+    this.#events = readEvents(server, withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined, history }), signal);
     const first = (await this.#events.next()).value;
     this.#history = first[3];
     return first;

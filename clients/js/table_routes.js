@@ -5,7 +5,7 @@ import { serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused } from "./errors.js";
 import { NAME, keyTexts, parseField, readFields } from "./fields.js";
 import { expect } from "./outcome.js";
-import { CURSOR, encodeFilters, findTable } from "./tables.js";
+import { KEY, encodeFilters, findTable, refusal, splitCursor } from "./tables.js";
 
 /** @import { Field, Row, RowPage, TableInfo } from "./index.js" */
 /** @import { Position } from "./positions.js" */
@@ -13,7 +13,7 @@ import { CURSOR, encodeFilters, findTable } from "./tables.js";
 /** @import { Freshness, Query } from "./tables.js" */
 
 /** Asks one server for a path with parameters.
- * @typedef {<T>(path: string, parameters: import("./endpoints.js").Query, read: (said: any) => T) => Promise<T>} Ask */
+ * @typedef {<T>(path: string, parameters: import("./endpoints.js").Query, read: (said: any, history: string | null) => T) => Promise<T>} Ask */
 
 /** Repeats an attempt at each server. `after` is the least position to accept.
  * @typedef {<T>(attempt: (server: Server, ms: number, after: Position) => Promise<T>, freshness: Freshness) => Promise<T>} Retry */
@@ -24,13 +24,14 @@ import { CURSOR, encodeFilters, findTable } from "./tables.js";
 const TYPES_AGE_MS_MAX = 60_000; // for which the types of fields are reused; a new kernel can change them
 
 /** A proxy may drop the query, so this checks the state that each answer names.
- * @param {Server} server @param {number} ms @param {Position} least @param {boolean} final @returns {Ask} */
-export const askState = (server, ms, { history, preblock: after }, final) => (path, parameters, read) =>
+ * @param {Server} server @param {number} ms @param {Position} least @param {Freshness} freshness @returns {Ask} */
+export const askState = (server, ms, { history, preblock: after }, { final, history: given }) => (path, parameters, read) =>
   server.call(withQuery(path, { ...parameters, after, history: history || undefined, final: final || undefined,
-    timeout_ms: serverWaitMs(ms) }), (/** @type {any} */ said) => {
+    timeout_ms: serverWaitMs(ms) }), (/** @type {any} */ said, /** @type {string} */ named) => {
+    if (given && named && named !== given) throw refusal(server.url, 409, "wrong_chain", "the rollup's chain has changed");
     expect(said.preblock >= after, `the state of pre-block ${after} or later, got that of ${said.preblock}`);
     expect(!final || said.finality === "final", "a final state");
-    return read(said);
+    return read(said, named || null);
   }, ms, undefined);
 
 /** @param {any} said @returns {TableInfo} */
@@ -40,7 +41,7 @@ function readTable({ name, key, value, rows }) {
   return { name, key: key.map(parse), value: value.map(parse), rows };
 }
 
-/** @param {TableInfo} table @param {Query} query @param {string | undefined} key @param {any} said @returns {RowPage} */
+/** @param {TableInfo} table @param {Query} query @param {string | undefined} key @param {any} said @returns {Omit<RowPage, "history">} */
 function readRows(table, query, key, { rows: given, next, preblock, finality }) {
   /** @type {Row[]} */
   const rows = given.map((/** @type {any} */ row) => ({ key: readFields(table.key, row.key), value: readFields(table.value, row.value) }));
@@ -49,7 +50,7 @@ function readRows(table, query, key, { rows: given, next, preblock, finality }) 
   const hasKey = !key || rows.every((row) => JSON.stringify(textsOf(row)) === JSON.stringify(keyTexts(table.key, key)));
   const cursor = key ? null : next;
   expect(rows.length <= query.limit && hasKey, "the rows that were asked for");
-  expect(cursor === null || (typeof cursor === "string" && CURSOR.test(cursor) && cursor !== query.cursor), "the cursor of a further page");
+  expect(cursor === null || (typeof cursor === "string" && KEY.test(cursor) && cursor !== query.cursor), "the cursor of a further page");
   return { rows, cursor, preblock, finality };
 }
 
@@ -76,29 +77,27 @@ export class TableRoutes {
   /** All of one history, because an earlier page may have rows that another history never had.
    * @param {string} name @param {Query} query @param {Freshness} freshness */
   async *pages(name, query, freshness) {
-    let [cursor, preblock, history] = [query.cursor, 0, ""];
+    let [cursor, history] = splitCursor(query.cursor);
+    if (history && history !== (freshness.history ?? history)) throw new TypeError("history: expected that of the cursor");
+    history ||= freshness.history ?? "";
+    let preblock = 0;
     do {
-      const page = await this.#run(async (attempt) => {
-        const rows = await this.#page(attempt, name, { ...query, cursor });
-        history ||= attempt.server.history;
-        return rows;
-      }, freshness, preblock, history);
+      /** @type {RowPage} */
+      const page = await this.#run((attempt) => this.#page(attempt, name, { ...query, cursor }), { ...freshness, history }, preblock);
       ({ cursor, preblock } = page);
-      yield page;
+      history ||= page.history ?? "";
+      yield cursor && page.history ? { ...page, cursor: `${cursor}.${page.history}` } : page;
     } while (cursor !== null);
   }
 
   /** @template T
    * @param {(attempt: Attempt) => Promise<T>} use @param {Freshness} freshness @returns {Promise<T>} */
-  #run(use, freshness, preblock = 0, history = "") {
+  #run(use, freshness, preblock = 0) {
     return this.#retry(async (server, ms, after) => {
-      if (history && after.history && after.history !== history) {
-        throw new Refused(server.url, 409, { code: "wrong_chain", message: "the rollup's chain has changed during the scan", outcome: undefined });
-      }
       const id = `${server.url} ${freshness.final}`;
       const least = { ...after, preblock: Math.max(after.preblock, preblock) };
       try {
-        return await use({ ask: askState(server, ms, least, freshness.final), server, id });
+        return await use({ ask: askState(server, ms, least, freshness), server, id });
       } catch (failure) {
         if (failure instanceof DsnError) this.#known.delete(id);
         throw failure;
@@ -137,6 +136,6 @@ export class TableRoutes {
     const { table, filters } = await this.#encode(attempt, name, query);
     const [key, prefix, from, to] = [filters.key, filters.prefix, filters.low, filters.high].map((hex) => hex && JSON.stringify(keyTexts(table.key, hex)));
     const parameters = key ? { key } : { prefix, from, to, order: query.descending ? "desc" : "asc", limit: query.limit, cursor: query.cursor ?? undefined };
-    return attempt.ask(`/v1/tables/${name}`, parameters, (said) => readRows(table, query, filters.key, said));
+    return attempt.ask(`/v1/tables/${name}`, parameters, (said, history) => ({ ...readRows(table, query, filters.key, said), history }));
   }
 }

@@ -11,7 +11,7 @@ import { numberOf } from "./tokens.js";
 /** @import { Field, RangeOptions, RowPage, State, StateOptions, TableInfo } from "./index.js" */
 
 /** The state that a read asks for, and the time that it may take.
- * @typedef {{ final: boolean, after: number | undefined, waitMs: number }} Freshness */
+ * @typedef {{ final: boolean, after: number | undefined, waitMs: number, history?: string }} Freshness */
 
 /** `filters` has some of key, prefix, low and high, as the caller gave them.
  * @typedef {{ filters: Record<string, unknown>, descending: boolean, limit: number, cursor: string | null }} Query */
@@ -20,17 +20,28 @@ import { numberOf } from "./tokens.js";
  * @typedef {{ describe(name: string, freshness: Freshness): Promise<TableInfo>,
  *   pages(name: string, query: Query, freshness: Freshness): AsyncGenerator<RowPage, void, void> }} Source */
 
-export const CURSOR = /^([0-9a-f]{2}){1,64}$/;
+export const KEY = /^([0-9a-f]{2}){1,64}$/;
+const CURSOR = /^([0-9a-f]{2}){1,64}(\.[0-9a-f.]{1,63})?$/; // the last key, and its history
 const WAIT_MS = 60_000;
 const PAGE_ROWS_MAX = 1000;
-const STATE_OPTIONS = ["final", "after", "waitMs"];
+const STATE_OPTIONS = ["final", "after", "history", "waitMs"];
 const RANGE_OPTIONS = ["prefix", "low", "high", "descending", ...STATE_OPTIONS];
 
 /** @param {StateOptions} options @param {string[]} names @returns {Freshness} */
 export function freshnessArgument(options, names = STATE_OPTIONS) {
-  const { final = false, after, waitMs = WAIT_MS } = checkOptions(options, names);
+  const { final = false, after, history, waitMs = WAIT_MS } = checkOptions(options, names);
   if (after !== undefined) integerArgument("after", after, 0n, BigInt(Number.MAX_SAFE_INTEGER));
-  return { final, after: after === undefined ? after : Number(after), waitMs: durationArgument("waitMs", waitMs) };
+  return { final, after: after === undefined ? after : Number(after), history: historyArgument(history), waitMs: durationArgument("waitMs", waitMs) };
+}
+
+/** @param {unknown} history */
+export const historyArgument = (history) =>
+  history == null ? undefined : textArgument("history", history, /^[0-9a-f.]{1,63}$/, "the `history` of a state or page");
+
+/** @param {string | null} cursor @returns {[string | null, string]} Its key, and its history or "". */
+export function splitCursor(cursor) {
+  const [key, ...history] = cursor?.split(".") ?? [null];
+  return [key, history.join(".")];
 }
 
 /** @param {RangeOptions} options @param {number} limit @param {string | null} cursor @returns {Query} */

@@ -15,18 +15,27 @@ static bool is_for_other_chain(const struct http_api *api, const struct http_req
     return wanted != NULL && strcmp(wanted, own) != 0;
 }
 
-/* False with the reply made, if the request's indexes are of another history. */
+void api_history(char ret_text[HTTP_HEADER_BYTES_MAX + 1], const struct http_api *api)
+{
+    const uint32_t rewinds = sequencer_rewinds(api->sequencer);
+    const size_t len = 2 * (size_t)HTTP_CHAIN_BYTES;
+
+    hex_encode(ret_text, chain_digest(sequencer_chain(api->sequencer), 0)->bytes, HTTP_CHAIN_BYTES);
+    if (rewinds > 0)
+        (void)snprintf(ret_text + len, HTTP_HEADER_BYTES_MAX + 1 - len, ".%" PRIu32, rewinds);
+}
+
+/* False with the reply made, if the request's indexes or its table's cursor are of another history. */
 static bool name_history(const struct http_api *api, struct http_request *request)
 {
-    const char *wanted = http_query(request, "history");
-    const uint32_t rewinds = sequencer_rewinds(api->sequencer);
+    const char *wanted = http_query(request, "history"), *cursor = http_query(request, "cursor");
+    const char *dot = cursor == NULL ? NULL : strchr(cursor, '.');
     char own[HTTP_HEADER_BYTES_MAX + 1];
 
-    hex_encode(own, chain_digest(sequencer_chain(api->sequencer), 0)->bytes, HTTP_CHAIN_BYTES);
-    if (rewinds > 0)
-        (void)snprintf(own + strlen(own), sizeof own - strlen(own), ".%" PRIu32, rewinds);
+    api_history(own, api);
     http_set_header(request, HTTP_HISTORY_HEADER, own);
-    if (wanted == NULL || strcmp(wanted, own) == 0) return true;
+    if ((wanted == NULL || strcmp(wanted, own) == 0) && (dot == NULL || strcmp(dot + 1, own) == 0))
+        return true;
     /* A client that has moved on can still come here by a pooled connection, and must try again. */
     if (sequencer_is_replaced(api->sequencer))
         http_fail(request, 503, "no_state", "%s", sequencer_closed(api->sequencer));

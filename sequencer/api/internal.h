@@ -128,7 +128,9 @@ void name_lists_close(struct http_api *api);
 
 /* ---- handlers; the context is the API -------------------------------------------------------- */
 
-/* gate.c: the server's intercept. */
+/* gate.c: the value of the header DSN-History. */
+void api_history(char ret_text[HTTP_HEADER_BYTES_MAX + 1], const struct http_api *api);
+/* The server's intercept. */
 bool api_gate(void *context, struct http_request *request);
 void api_name_rollup(void *context, struct http_request *request); /* its before_reply */
 void api_gate_open(struct http_api *api, struct event_base *base);

@@ -125,8 +125,19 @@ static bool begin_page(struct rows_page *page,
     page->rows = json_array();
     page->has_cursor = cursor != NULL;
     if (cursor == NULL || rows_cursor_read(page->cursor, schema, cursor)) return true;
-    http_fail(request, 400, "bad_request", "cursor: expected `next` of a page of this table");
+    http_fail(request, 400, "bad_request", "cursor: expected the cursor of a page of this table");
     return false;
+}
+
+/* The last key, and the history that the gate compares when it comes back. */
+static json_t *cursor_json(const struct state_read *read, size_t key_len)
+{
+    char key[2 * TABLE_KEY_BYTES_MAX + 1], history[HTTP_HEADER_BYTES_MAX + 1];
+
+    if (!read->page.has_more) return json_null();
+    hex_encode(key, read->page.cursor, key_len);
+    api_history(history, read->api);
+    return json_sprintf("%s.%s", key, history);
 }
 
 static bool answer_rows(struct state_read *read)
@@ -152,7 +163,8 @@ static bool answer_rows(struct state_read *read)
     else if (status != OK)
         state_read_fail(read, status);
     else
-        state_read_reply(read, json_pack("{s:O, s:o}", "rows", page->rows, "next",
+        state_read_reply(read, json_pack("{s:O, s:o, s:o}", "rows", page->rows, "cursor",
+                                         cursor_json(read, schema.key.bytes), "next",
                                          page->has_more ? json_hex(page->cursor, schema.key.bytes)
                                                         : json_null()));
     return true;

@@ -1,4 +1,5 @@
-/* The cursor of a table's page is the last key, in hex. The clients' node readers write and read the same text.
+/* The cursor of a table's page is the last key in hex, and then maybe a dot and its history, which the API's gate checks. The
+ * clients' node readers write and read the same text.
  *
  * Release 0.4.0 appended the first 4 bytes of the hash of the table's name to a key of up to 60 bytes. Such a cursor stays
  * valid. It is not written, because the node readers of 0.3.0 refuse it. */

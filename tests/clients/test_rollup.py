@@ -274,6 +274,19 @@ class Client(Stubbed):
                          [("optimistic", "2.0"), ("changed", "2.1"), ("gap", "9.0")])
         self.assertEqual(second.requests[-1][1], {"account": SIGNER.address, "after": "2.0"})
 
+    def test_a_stream_after_a_bare_index_joins_no_two_chains(self):
+        changed = 409, {"code": "wrong_chain", "message": "changed"}
+        server = self.stub(outcomes=[changed, changed, (200, "event: head\ndata: {}\nid: 0.0\n\n")])
+        rollup = dsn.Rollup(server.url)
+        server.headers["DSN-History"] = "aa"
+        rollup.info()
+        server.headers["DSN-History"] = "bb"
+        self.assertRaisesRegex(dsn.Refused, "wrong_chain", dsn.Rollup(server.url).events, after=7, history="aa")
+        with rollup.events(after=7) as stream:
+            self.assertEqual(next(stream).name, "gap")
+        self.assertEqual([query for _, query, _ in server.requests[1:]],
+                         [{"after": "7", "history": "aa"}] * 2 + [{"after": "0"}])
+
     def test_a_deposit_on_tezos_is_one_operation(self):
         def item(number, mutez):
             return [(200, outcome(item=number, deposit={"amount": str(mutez), "receiver": SIGNER.address}))]

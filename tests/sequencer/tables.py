@@ -86,10 +86,10 @@ class Rollup:
             page = self.get(f"/v1/tables/{name}", **query)
             check(page["finality"] == FINALITIES[str(query["final"])] and page["preblock"] >= self.index, f"{page}")
             pages.append(page["rows"])
-            if page["next"] is None:
+            if page["cursor"] is None:
                 return pages
             check(page["rows"] and len(pages) < 2000, f"{query} does not advance: {page}")
-            query["cursor"] = page["next"]
+            query["cursor"] = page["cursor"]
 
 
 def table_writes(name: str, values: dict[str, bytes]) -> Writes:
@@ -209,6 +209,10 @@ def final_reads_are_bounded(rollup: Rollup) -> None:
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200)} | {"/state/app/flag/0007.note": b"x"})
     cursor = rollup.get("/v1/tables/flags", limit=1)["next"]
     check(cursor == "0000", f"a cursor is the last key: {cursor}")
+    named = rollup.get("/v1/tables/flags", limit=1)["cursor"]
+    check(rollup.get("/v1/tables/flags", limit=1, cursor=named)["next"] == "0001", f"the page after {named}")
+    for other in f"{named}.1", f"0000.{'0' * 32}":  # after a rewind, and of another committee
+        rollup.refuses("/v1/tables/flags", {"cursor": other}, 409, "wrong_chain", "the rollup's chain has changed")
     rollup.refuses("/v1/tables/score", {"cursor": cursor}, 400, "bad_request", "a page of this table")
     pages = rollup.pages("flags", final="true", limit=1000)
     check(len(pages) == 2 and sum(pages, []) == [{"key": {"id": n}, "value": {}} for n in range(200)], f"{pages}")

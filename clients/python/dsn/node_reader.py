@@ -153,6 +153,8 @@ class Nodes:
 
     def read(self, use: Callable[[Block], T], freshness: Freshness, kept: Block | None = None) -> tuple[T, Block]:
         """Uses the block `kept` for as long as its node serves it, and else one that is no older."""
+        if freshness.history:
+            raise ValueError("history: a rollup node has only L1's state, and names no history")
         after = max(freshness.after or 0, kept.preblock if kept else 0)
         end = time.monotonic() + freshness.wait
 
@@ -180,10 +182,12 @@ class Nodes:
         return self.read(lambda block: describe(block, block.find(name)), freshness)[0]
 
     def pages(self, name: str, query: Query, freshness: Freshness) -> Iterator[RowPage]:
-        block = None
+        """A server's cursor keeps its history, so that the server can check it when the scan returns there."""
+        key, dot, history = (query.cursor or "").partition(".")
+        block, query = None, replace(query, cursor=key or None)
         while True:
             page, block = self.read(partial(read_page, name, query), freshness, block)
-            yield page
+            yield replace(page, cursor=page.cursor and page.cursor + dot + history)
             if page.cursor is None:
                 return
             query = replace(query, cursor=page.cursor)

@@ -134,6 +134,7 @@ class State:
     value: bytes | None
     preblock: int
     finality: str
+    history: str | None = field(default=None, compare=False)  # in which `preblock` counts
 
     @property
     def number(self) -> int:

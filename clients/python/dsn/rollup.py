@@ -36,7 +36,7 @@ from dsn.server import Server
 from dsn.stream import OnStatus, Stream
 from dsn.submission import Submission, is_untaken
 from dsn.table_routes import TableRoutes, ask_state
-from dsn.tables import Freshness, Table, TableInfo, is_lasting
+from dsn.tables import Freshness, Table, TableInfo, check_history, is_lasting
 from dsn.tokens import Ticket
 
 T = TypeVar("T")
@@ -204,18 +204,22 @@ class Rollup:
                 raise Unreachable(str(refusal)) from refusal
             raise
 
-    def state(self, path: str, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> State:
-        """The value after pre-block `after` or a later one. The default is that of the newest outcome returned."""
+    def state(self, path: str, *, final: bool = False, after: int | None = None, wait: float = 60.0,
+              history: str | None = None) -> State:
+        """The value after pre-block `after` or a later one. The default is that of the newest outcome returned. With
+        the `history` of the result that gave that index, another chain raises Refused (409 wrong_chain)."""
         check_type("path", path, str)
+        freshness = Freshness(final, after, wait, history)
 
         def attempt(server: Server, seconds: float, least: Position) -> State:
-            return ask_state(server, seconds, least, final, "/v1/state", {"path": path}, read_state)
+            return ask_state(server, seconds, least, freshness, "/v1/state", {"path": path}, read_state)
 
-        return self._read_state(attempt, Freshness(final, after, wait))
+        return self._read_state(attempt, freshness)
 
-    def tables(self, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> list[TableInfo]:
+    def tables(self, *, final: bool = False, after: int | None = None, wait: float = 60.0,
+               history: str | None = None) -> list[TableInfo]:
         """The application's tables, with their fields and numbers of rows."""
-        return self._tables.tables(Freshness(final, after, wait))
+        return self._tables.tables(Freshness(final, after, wait, history))
 
     def table(self, name: str) -> Table:
         """Sends no request. A read raises Refused (404 no_table) if the application has no such table."""
@@ -240,18 +244,19 @@ class Rollup:
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
                token: str | None = None, after: str | int | None = None, patience: float = math.inf,
-               on_status: OnStatus | None = None, connect: bool = True) -> Stream:
+               on_status: OnStatus | None = None, connect: bool = True, history: str | None = None) -> Stream:
         """Outcomes from now on, or after a cursor or a pre-block. It reconnects until it is closed, or until no
         endpoint has answered for `patience` seconds. `on_status` gets "online" and None, or "offline" and the cause, at
         each change. Returns once it is connected. Without `connect` the first read connects, so that close() can end
-        that wait too. A new network at the URL raises Refused (409 wrong_rollup)."""
+        that wait too. A new network at the URL raises Refused (409 wrong_rollup). `history` is as for state()."""
+        check_history(history)
         check_seconds("patience", patience)
         if on_status is not None and not callable(on_status):
             raise TypeError(f"on_status: expected a function, got {type(on_status).__name__}")
         given = {"account": account, "event": event, "kind": kind, "token": token}
         filters = {name: value for name, value in given.items() if value is not None}
         return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note,
-                      on_status, connect)
+                      on_status, connect, history)
 
     # ---- the bridge ----
 
@@ -373,8 +378,12 @@ class Rollup:
                 self._check_items(server, seconds, seen)
             return attempt(server, seconds, seen)
 
-        return self._endpoints.retry(lambda server, seconds: read_at(server, partial(attempt_fresh, server, seconds)),
-                                     freshness.wait, is_lasting)
+        def attempt_at(server: Server, seconds: float) -> T:
+            if freshness.history:
+                return attempt_fresh(server, seconds, self._endpoints.positions.of(freshness.history))
+            return read_at(server, partial(attempt_fresh, server, seconds))
+
+        return self._endpoints.retry(attempt_at, freshness.wait, is_lasting)
 
     def _check_items(self, server: Server, seconds: float, seen: Position) -> None:
         """An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it."""

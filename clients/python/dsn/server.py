@@ -24,6 +24,7 @@ BLANKS = " \t\r\n\xa0\ufeff"  # around a value that was read from a file
 # A proxy or a node that answers with one of these has not passed the request on, whatever its body is.
 REFUSING_STATUSES = (401, 403, 413, 429)
 FOREIGN_CODE = "http_error"  # of such a refusal
+HISTORY = r"[0-9a-f.]{1,63}"  # the form of the header DSN-History
 
 
 @contextlib.contextmanager
@@ -171,7 +172,7 @@ class Server:
 
 def history_of(response: http.client.HTTPResponse) -> str:
     named = response.getheader("DSN-History", "")
-    return named if re.fullmatch(r"[0-9a-f.]{1,63}", named) else ""
+    return named if re.fullmatch(HISTORY, named) else ""
 
 
 def read_body(response: http.client.HTTPResponse, line: Line, limit: int = ANSWER_BYTES_MAX) -> bytes:

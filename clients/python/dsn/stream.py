@@ -56,6 +56,11 @@ def is_incurable(failure: Error) -> bool:
     return is_permanent(failure) and isinstance(failure, Refused) and failure.code not in ("no_rollup", FOREIGN_CODE)
 
 
+def is_index(cursor: str) -> bool:
+    """Unlike a cursor, it names no history. 0 is in every one."""
+    return cursor.isdecimal() and cursor != "0"
+
+
 class Reader:
     """One connection after the other."""
 
@@ -67,7 +72,9 @@ class Reader:
         self._endpoints, self._filters, self._patience, self._on_outcome = endpoints, filters, patience, on_outcome
         self._events: Generator[tuple[Update, str], None, None] | None = None
         self._server: Server | None = None
-        self._history = ""  # of the connection
+        self.given_history: str | None = None  # of a bare index, by the caller's word
+        # Of the connection. Before the first, a bare index is taken for one of the history that the client saw last.
+        self._history = last_history(endpoints.servers[endpoints.preferred]) if is_index(cursor) else ""
         self._left: set[str] = set()  # a server that lags may still serve one of these histories
         self._pause = PAUSE_SECONDS  # doubles while connections break after their first event
 
@@ -107,7 +114,8 @@ class Reader:
             return [self._open(server, seconds, self.cursor)]
         except Refused as refusal:
             earlier, named = self._history, last_history(server)
-            if refusal.code != "bad_cursor" or not earlier or named in ("", earlier, *self._left):
+            is_lost = refusal.code == "bad_cursor" or (refusal.code == "wrong_chain" and not self.given_history)
+            if not is_lost or not earlier or named in ("", earlier, *self._left):
                 raise
         first = self._open(server, seconds, "0")
         self._left.add(earlier)
@@ -116,6 +124,8 @@ class Reader:
     def _open(self, server: Server, seconds: float, cursor: str) -> Update:
         self._server = server
         query = {**self._filters, **({"after": cursor} if cursor else {})}
+        if is_index(cursor) and (history := self.given_history or self._history):
+            query["history"] = history
         self._events = read_events(server, "/v1/outcomes?" + urllib.parse.urlencode(query), seconds)
         first, self._history = next(self._events)
         return first
@@ -152,9 +162,9 @@ class Stream(Endless[Update]):
 
     def __init__(self, endpoints: Endpoints, filters: dict[str, str], after: str, patience: float,
                  on_outcome: Callable[[Outcome, str], object], on_status: OnStatus | None = None,
-                 connect: bool = True) -> None:
+                 connect: bool = True, history: str | None = None) -> None:
         self._reader = Reader(endpoints, filters, after, patience, on_outcome)
-        self._reader.on_status = on_status
+        self._reader.on_status, self._reader.given_history = on_status, history
         super().__init__(self._reader.updates())
         if connect:
             super().__next__()

@@ -10,15 +10,15 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from dsn.endpoints import server_wait_ms
 from dsn.errors import Error, Refused
 from dsn.fields import NAME, decode_fields, parse_field, read_fields, split_fields
+from dsn.outcome import State
 from dsn.positions import Position
-from dsn.rollup_server import last_history
 from dsn.server import Server
-from dsn.tables import Freshness, Query, Row, RowPage, TableInfo, is_cursor, no_table
+from dsn.tables import Freshness, Query, Row, RowPage, TableInfo, is_key, no_table
 
 T = TypeVar("T")
 
@@ -31,9 +31,10 @@ TYPES_SECONDS = 60.0  # for which the types of fields are reused; a new kernel c
 PARAMETERS = {"key": "key", "prefix": "prefix", "low": "from", "high": "to"}
 
 
-def ask_state(server: Server, seconds: float, after: Position, final: bool, path: str, parameters: dict[str, Any],
-              read: Callable[[Any], T]) -> T:
+def ask_state(server: Server, seconds: float, after: Position, freshness: Freshness, path: str,
+              parameters: dict[str, Any], read: Callable[[Any], T]) -> T:
     """A proxy may drop the query, so this checks the state that the answer names."""
+    final = freshness.final
 
     def read_fresh(said: Any) -> T:
         if int(said["preblock"]) < after.preblock or (final and said["finality"] != "final"):
@@ -42,8 +43,11 @@ def ask_state(server: Server, seconds: float, after: Position, final: bool, path
 
     query = {**parameters, "after": after.preblock, **after.query(), **({"final": "true"} if final else {}),
              "timeout_ms": server_wait_ms(seconds)}
-    return server.call(f"{path}?{urllib.parse.urlencode(query, safe='/', quote_via=urllib.parse.quote)}", read_fresh,
-                       seconds)
+    target = f"{path}?{urllib.parse.urlencode(query, safe='/', quote_via=urllib.parse.quote)}"
+    result, history = server.call_in_history(target, read_fresh, seconds)
+    if history and freshness.history not in (None, history):
+        raise Refused(server.url, 409, "wrong_chain", "the rollup's chain has changed")
+    return cast(T, replace(result, history=history or None)) if isinstance(result, (State, RowPage)) else result
 
 
 def read_tables(said: Any) -> list[TableInfo]:
@@ -61,7 +65,7 @@ def read_rows(table: TableInfo, query: Query, key: bytes | None, said: Any) -> R
     cursor = None if key else said["next"]
     if len(rows) > query.limit or (key and any(row.key != decode_fields(table.key, key) for row in rows)):
         raise ValueError("other rows than were asked for")
-    if cursor is not None and (not is_cursor(cursor) or cursor == query.cursor):
+    if cursor is not None and (not is_key(cursor) or cursor == query.cursor):
         raise ValueError("expected the cursor of a further page")
     return RowPage(rows, cursor, int(said["preblock"]), str(said["finality"]))
 
@@ -80,25 +84,24 @@ class TableRoutes:
 
     def pages(self, name: str, query: Query, freshness: Freshness) -> Iterator[RowPage]:
         """All of one history, because an earlier page may have rows that another history never had."""
-        reached = Position()
-
-        def read_page(server: Server, ask: Ask) -> tuple[RowPage, str]:
-            return self._page(name, query, freshness.final, server, ask), last_history(server)
-
+        key, _, history = (query.cursor or "").partition(".")
+        if history and freshness.history not in (None, history):
+            raise ValueError("history: expected that of the cursor")
+        query, preblock = replace(query, cursor=key or None), 0
+        freshness = replace(freshness, history=history or freshness.history)
         while True:
-            page, history = self._run(read_page, freshness, reached)
-            yield page
+            page = self._run(partial(self._page, name, query, freshness.final), freshness, preblock)
+            freshness = replace(freshness, history=freshness.history or page.history)
+            yield replace(page, cursor=f"{page.cursor}.{page.history}") if page.cursor and page.history else page
             if page.cursor is None:
                 return
-            query, reached = replace(query, cursor=page.cursor), Position(reached.history or history, page.preblock)
+            query, preblock = replace(query, cursor=page.cursor), page.preblock
 
-    def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, reached: Position | None = None) -> T:
+    def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, preblock: int = 0) -> T:
         def attempt(server: Server, seconds: float, after: Position) -> T:
-            if reached and reached.history and after.history not in ("", reached.history):
-                raise Refused(server.url, 409, "wrong_chain", "the rollup's chain has changed during the scan")
-            least = replace(after, preblock=max(after.preblock, reached.preblock if reached else 0))
+            least = replace(after, preblock=max(after.preblock, preblock))
             try:
-                return use(server, partial(ask_state, server, seconds, least, freshness.final))
+                return use(server, partial(ask_state, server, seconds, least, freshness))
             except Error:
                 self._known.pop((server, freshness.final), None)
                 raise

@@ -39,6 +39,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         if self.server.rollup:
             self.send_header("DSN-Rollup", self.server.rollup)
+        if self.server.history:
+            self.send_header("DSN-History", self.server.history)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -50,6 +52,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Stub(http.server.HTTPServer):
+    history = None
+
     def __init__(self, rollup):
         super().__init__(("127.0.0.1", 0), Handler)
         self.rollup, self.requests, self.url = rollup, [], f"http://127.0.0.1:{self.server_port}"
@@ -180,6 +184,31 @@ def test_cursors_of_all_releases_are_read(driver):
     fails("argument", "cursor", client.table("twin").page, cursor=cursor)
     fails("argument", "cursor", client.table("longer").page, cursor=key)
     driver.expect(client.table("longer").page(cursor=cursor)["rows"], [], "a key that looks like another's cursor")
+
+
+def test_a_cursor_and_an_index_name_their_chain(driver):
+    """The stub ignores the query, as a proxy may, so the client must notice by itself."""
+    _, key, cursor = (ROOT / "tests/golden/table_cursors_v3.txt").read_text().split()
+    api = Api({"/v1/tables": [listing([{"name": "id", "type": "u32"}])], "/v1/tables/t": [rows_of(cursor=key)],
+               "/a": [{"preblock": 1, "finality": "final", "value": None}]})
+    api.history = history = cursor.partition(".")[2]
+    first = driver.open("Rollup", api.url).table("t").page()
+    driver.expect([first["cursor"], first["history"]], [cursor, history], "the first page")
+    api.routes["/v1/tables/t"] = [rows_of()]
+    client = driver.open("Rollup", api.url)
+    reads = (lambda: client.table("t").page(cursor=cursor), lambda: client.table("t").scan(after=1, history=history),
+             lambda: client.state("/a", after=1, history=history))
+    for read in reads:
+        read()
+        check(api.requests[-1][1]["history"] == history, api.requests[-1])
+    api.history = history + "1"
+    driver.expect(client.state("/a")["history"], api.history, "a read that names no chain")
+    for read in reads:
+        fails("wrong_chain", "has changed", read)
+    rows = {bytes([n, 2, 3, 4]): b"\1" for n in (1, 2, 3)}
+    table = driver.open("NodeReader", Node(storage_of("t|id: u32|n: u8", rows)).url).table("t")
+    driver.expect(table.page(cursor=cursor, limit=1)["cursor"], f"02020304.{history}", "a node passes the history on")
+    fails("argument", "history", table.page, history=history)
 
 
 def test_rows_that_move(driver):

@@ -120,3 +120,14 @@ test("close() ends a loop that waits, and its connection", { timeout: 12_000 }, 
   await closed;
   assert.equal(updates.cursor, "1.0");
 });
+
+test("a stream after a bare index joins no two chains", async (t) => {
+  const changed = refuse(409, "wrong_chain", {}, { "DSN-History": "bb" });
+  const server = await serve(t, { "/v1/rollup": ({ response }) => response.setHeader("DSN-History", "aa") && INFO,
+    "/v1/outcomes": inTurn(changed, changed, stream([["0.0", "head", {}]])) });
+  const rollup = new Rollup(server.url);
+  await rollup.info();
+  await assert.rejects(new Rollup(server.url).events({ after: 7, history: "aa" }), { code: "wrong_chain" });
+  for await (const { name } of await rollup.events({ after: 7 })) if (!assert.equal(name, "gap")) break;
+  assert.deepEqual(server.seen("/v1/outcomes").map(({ query }) => query), [{ after: "7", history: "aa" }, { after: "7", history: "aa" }, { after: "0" }]);
+});
