@@ -46,7 +46,9 @@ def install_and_run(cluster, dev, tool, line):
         cluster.run(*enter, "npm", "ci", "--prefer-offline")
     said = cluster.run(*enter, interpreter, example).stdout
     check(re.search("^proven: .*hello from", said, re.MULTILINE), f"after {line}: {said}")
-    if tool == "pip":
+    if tool == "npm":
+        cluster.run(*enter, "node", "--input-type=module", "-e", 'import { FileStore } from "dsn/file-store";')
+    else:
         said = cluster.run(*enter, interpreter, "-c", f"import dsn; dsn.address_bytes('0x{'aA' * 20}')", code=1).stderr
         check("EIP-55" in said, f"after {line}, a mistyped address gives {said}")
     step(line)

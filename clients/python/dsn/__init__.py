@@ -18,6 +18,7 @@ from dsn.payments import IdInUse, PendingCall
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
+from dsn.stop import Endless
 from dsn.stream import Stream, Update
 from dsn.submission import Rejected
 from dsn.tables import Row, RowPage, Table, TableInfo
@@ -29,6 +30,7 @@ __all__ = [
     "CallStatus",
     "CallStore",
     "Deposit",
+    "Endless",
     "Error",
     "EthereumSigner",
     "Event",
