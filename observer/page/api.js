@@ -1,5 +1,6 @@
 /* The API, as /openapi.json describes it: each request with its parameters, a line for the shell, and its answer. */
 
+import {NO_ANSWER} from './problems.js';
 import {make} from './text.js';
 
 const SHOWN = 20000;               // characters of an answer
@@ -70,8 +71,8 @@ function describe(path, method, {summary, parameters, requestBody}, values) {
     output.textContent = 'Asking';
     try {
       await show(await fetch(addressOf(path, fields), {method, body: body?.value, signal: mine.signal}), output);
-    } catch (error) {
-      if (asked === mine) output.textContent = error.message;
+    } catch {
+      if (asked === mine) output.textContent = NO_ANSWER;
     }
   };
   form.oninput();
@@ -92,8 +93,8 @@ async function begin() {
     make('a', {href: 'openapi.json', textContent: 'openapi.json'}), '.');
   document.querySelector('main').append(...sections);
 }
-const retry = () => begin().catch(error => {
-  tell('look', `The observer does not answer (${error.message}); trying again.`);
+const retry = () => begin().catch(() => {
+  tell('look', `${NO_ANSWER} This page keeps trying.`);
   setTimeout(retry, 3000);
 });
 retry();

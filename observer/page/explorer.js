@@ -3,7 +3,8 @@
 import {net} from './facts.js';
 import {ACCOUNT, HASH, OUTCOME_ID, TOKEN, currentRoute, withQuery} from './links.js';
 import {heading, note, problem} from './parts.js';
-import {askIfKnown, messageOf} from './rollup.js';
+import {messageOf} from './problems.js';
+import {askIfKnown} from './rollup.js';
 import {make} from './text.js';
 import {electionView} from './view_election.js';
 import {preblockView} from './view_preblock.js';

@@ -7,9 +7,10 @@ import {draw, enlarge, layout} from './graph.js';
 import {WET, readColours} from './ink.js';
 import {currentRoute} from './links.js';
 import {connect} from './observer.js';
-import {own, send, writeOwn} from './path.js';
+import {own, send, writeOwn} from './own.js';
 import {drawPlot, layoutPlot, momentAt} from './plot.js';
 import {choose, chosenVertex, drawMarks, layoutMarks, pointedAt} from './pointer.js';
+import {Problem, messageOf} from './problems.js';
 import {$, clamp, say} from './text.js';
 import {SPAN, calm, hold, isHeld, lastAt, live, now, ours, shown} from './time.js';
 import {writeWords} from './words.js';
@@ -57,7 +58,7 @@ addEventListener('hashchange', () => setTimeout(visitRoute));
 /* A number is a pre-block; a round has its name before it. */
 async function find(text) {
   const [, round] = text.match(/^r(?:ound)?(\d+)$/i) ?? [], path = round ? '?round=' + round : await pathFor(text);
-  if (!path) throw new Error('Expected a hash, an address, a number or an id');
+  if (!path) throw new Problem('Expected a hash, an address, a number or an id');
   $('query').value = '';
   $('query').blur();
   go(path);
@@ -65,8 +66,9 @@ async function find(text) {
 $('find').onsubmit = event => {
   event.preventDefault();
   say('found', '');
-  find($('query').value.replace(/[,#\s]/g, '')).catch(error => say('found', error.message));
+  find($('query').value.replace(/[,#\s]/g, '')).catch(error => say('found', messageOf(error)));
 };
+$('send').querySelector('button').onclick = ({detail: clicks}) => clicks < 2;      // a double click sends once
 $('send').onsubmit = event => {
   event.preventDefault();
   travel(null);

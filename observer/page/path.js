@@ -1,16 +1,11 @@
-/* The way of one transaction from its client to the rollup, on a logarithmic axis; sending one; its proof. */
+/* The way of one transaction from its client to the rollup, on a logarithmic axis; its proof. */
 
 import {copy} from './copy.js';
 import {blocks, isPresent, nameOf, net} from './facts.js';
-import {link, withQuery} from './links.js';
+import {link} from './links.js';
 import {ask} from './observer.js';
-import {reasonOf, result} from './outcomes.js';
-import {$, brief, clamp, make, say, wait, whole} from './text.js';
-import {now, shown} from './time.js';
-
-const DROPPED = 'The kernel’s wrapper dropped it, so it had no effect.';
-
-export let own = null;             // the last one that was sent from here: {text, sent, spot: its place, vertex: that names it}
+import {Problem} from './problems.js';
+import {clamp, make, wait, whole} from './text.js';
 
 /* A place of a transaction, with the vertex that proposed it. Above namespace 0 that is not known, and the pre-block
  * gives the round and time. */
@@ -25,7 +20,7 @@ export async function locate(spot) {
 
 /* [name, when, in a word]. The rollup's steps come with the pre-block while that is remembered. No word here may read as the
  * transaction's success. */
-function stepsOf({vertex, spot}) {
+export function stepsOf({vertex, spot}) {
   const block = blocks.find(({index}) => index === spot.preblock);
   const [posted, applied, finalized] = ['posted', 'applied', 'finalized'].map(name =>
     [spot[name], block?.[name]].find(step => step?.level));
@@ -60,36 +55,7 @@ export function timeline(located) {
     make('li', {}, make('span', {textContent: start}), make('div', {}, ...ticks)), ...steps);
 }
 
-/* ---- one's own ------------------------------------------------------------------------------- */
-
-export function writeOwn() {
-  if (!own?.spot) return;
-  const steps = stepsOf(own).filter(([, when, word]) => word && when <= shown());
-  const words = steps.map(([, when, word]) => `${word} after ${wait(when - own.sent)}`).join(', ');
-  say('own', `“${brief(own.text)}” is ${words || 'on its way'}.`);
-}
-
-export async function send(text) {
-  const item = own = {text, sent: now()}, quoted = `“${brief(text)}”`;
-  $('own-links').hidden = true;
-  $('own-outcome').replaceChildren();
-  say('own', quoted + ' is on its way.');
-  try {
-    const {hash, preblock, outcome, dropped} = await ask('transactions', {method: 'POST', body: text});
-    while (!(blocks.at(-1)?.index >= preblock)) await new Promise(done => setTimeout(done, 50));   // members know it first
-    const {places: [spot]} = await ask(`transactions/${hash}?after=${preblock - 1}`);
-    Object.assign(item, await locate(spot));
-    if (item !== own) return;
-    $('own-outcome').replaceChildren(...outcome ? result(outcome) : dropped ? [DROPPED] : []);
-    $('own-link').href = '#/' + withQuery('tx/' + hash, {preblock, position: outcome?.position ?? spot.position});
-    $('proof').onclick = () => copyProof($('proof'), hash, preblock);
-    $('own-links').hidden = false;
-  } catch (error) {
-    if (item !== own) return;
-    say('own', error.outcome ? `${quoted} was refused, and not ordered: ${reasonOf(error.outcome)}.` :
-      `${quoted} has no receipt: ${error.message}`);
-  }
-}
+/* ---- its proof ------------------------------------------------------------------------------- */
 
 /* A proof convinces whoever has the committee's file: "dsn verify-proof" reads it. */
 export async function copyProof(button, hash, preblock) {
@@ -100,7 +66,7 @@ export async function copyProof(button, hash, preblock) {
     await copy(JSON.stringify(await ask(`transactions/${hash}/proof?after=${preblock - 1}`)));
     button.textContent = 'Copied';
   } catch (error) {
-    button.textContent = error.message;
+    button.textContent = 'Not copied. ' + (error instanceof Problem ? error.message : '');
   }
   setTimeout(() => Object.assign(button, {textContent: name, ariaBusy: null}), 2500);
 }

@@ -3,6 +3,7 @@
 import {net} from './facts.js';
 import {withQuery} from './links.js';
 import {ask} from './observer.js';
+import {messageOf} from './problems.js';
 import {setUnit} from './units.js';
 
 /**
@@ -52,9 +53,6 @@ import {setUnit} from './units.js';
 /* A page of a filtered list can be short or empty, so one list takes up to this many requests. */
 const REQUESTS_MAX = 10;
 
-/** @param {unknown} error */
-export const messageOf = error => error instanceof Error ? error.message : String(error);
-
 /**
  * Null if the observer answers 404.
  * @param {string} path
@@ -78,7 +76,7 @@ export async function askRollup() {
     if (rollup.wrapped) return {rollup, trouble: 'This rollup’s kernel is wrapped, and reports no outcomes. Its results are in its state.'};
     return {rollup, trouble: rollup.outcomes ? '' : 'This rollup’s kernel reports no outcomes.'};
   } catch (error) {
-    return {rollup: null, trouble: `The rollup’s sequencer gives no outcomes now: ${messageOf(error)}.`};
+    return {rollup: null, trouble: `${messageOf(error)} This page keeps trying.`};
   }
 }
 

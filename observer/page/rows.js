@@ -3,7 +3,7 @@
 import {accountLink, link, shorten, tokenLink, withQuery} from './links.js';
 import {ask} from './observer.js';
 import {dateAndTime, fields, mono, note, section, table, tez, untrusted} from './parts.js';
-import {messageOf} from './rollup.js';
+import {messageOf} from './problems.js';
 import {make} from './text.js';
 
 /**
@@ -91,6 +91,6 @@ export async function balances(account) {
       make('ol', {id: 'balances'}, ...tables.map((one, i) => pages[i].rows.length ? holding(one, account, pages[i]) : '')),
       empty.length ? note(`It has no row in the ${empty.length > 1 ? 'tables' : 'table'} `, untrusted(empty.join(', ')), '.') : '');
   } catch (error) {
-    return section('Balances', note(`They cannot be read now: ${messageOf(error)}.`));
+    return section('Balances', note(`They cannot be read now. ${messageOf(error)}`));
   }
 }

@@ -4,6 +4,7 @@ import {HASH, link, shorten, withQuery} from './links.js';
 import {ask} from './observer.js';
 import {outcomeLink, outcomeTable, result, summary} from './outcomes.js';
 import {buttons, dateAndTime, fields, heading, note, section, table, untrusted} from './parts.js';
+import {Problem} from './problems.js';
 import {askIfKnown, askOutcomesOf, askRollup} from './rollup.js';
 import {make, plural, readable, volume, whole} from './text.js';
 
@@ -48,7 +49,7 @@ function progress({posted, applied, finalized}) {
  * @returns {Promise<Part[]>}
  */
 export async function preblockView({id, query}) {
-  if (!/^\d{1,18}$/.test(id) && !HASH.test(id)) throw new Error('A pre-block has an index, or a digest of 64 hex digits.');
+  if (!/^\d{1,18}$/.test(id) && !HASH.test(id)) throw new Problem('A pre-block has an index, or a digest of 64 hex digits.');
   const [block, {rollup, trouble}] = await Promise.all([askIfKnown('preblocks/' + id), askRollup()]);
   if (!block) {
     const {first, last} = (await ask('status')).archive;

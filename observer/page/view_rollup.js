@@ -4,6 +4,7 @@ import {copyButton} from './copy.js';
 import {ACCOUNT, OUTCOME_ID, TOKEN, link, withQuery} from './links.js';
 import {KINDS, details, outcomeLink, outcomeTable, payout, verdict, withdrawalTable} from './outcomes.js';
 import {buttons, choices, fields, funds, heading, mono, note, section, tez} from './parts.js';
+import {Problem} from './problems.js';
 import {askIfKnown, askOutcomes, askRollup} from './rollup.js';
 import {balances} from './rows.js';
 import {make, whole} from './text.js';
@@ -85,7 +86,7 @@ export async function outcomesView({query}) {
 
 /** @type {View} */
 export async function accountView({id, query}) {
-  if (!ACCOUNT.test(id)) throw new Error('An account is an address: tz1, tz2, tz3, KT1 or 0x, and its digits.');
+  if (!ACCOUNT.test(id)) throw new Problem('An account is an address: tz1, tz2, tz3, KT1 or 0x, and its digits.');
   const {rollup, trouble} = await askRollup();
   if (!rollup || trouble) return [heading('Account', id), rollup ? await balances(id) : '', note(trouble)];
   const [held, outcomes] = await Promise.all([balances(id), newest('account/' + id, {account: id, after: query.get('after')}, PAGE)]);
@@ -96,7 +97,7 @@ export async function accountView({id, query}) {
 
 /** @type {View} */
 export async function tokenView({id, query}) {
-  if (!TOKEN.test(id)) throw new Error('A token is KT1…:ID for FA2, or KT1…:ticket:HEX.');
+  if (!TOKEN.test(id)) throw new Problem('A token is KT1…:ID for FA2, or KT1…:ticket:HEX.');
   const {rollup, trouble} = await askRollup(), head = heading(id.includes(':ticket:') ? 'Ticket' : 'FA2 token', id);
   if (!rollup || trouble) return [head, note(trouble)];
   const locked = rollup.bridge?.tokens?.find(({token}) => token === id)?.locked;
@@ -107,7 +108,7 @@ export async function tokenView({id, query}) {
 
 /** @type {View} */
 export async function outcomeView({id}) {
-  if (!OUTCOME_ID.test(id)) throw new Error('An id is item-N, withdrawal-N, end-N or timer-N-K.');
+  if (!OUTCOME_ID.test(id)) throw new Problem('An id is item-N, withdrawal-N, end-N or timer-N-K.');
   const {trouble} = await askRollup();
   /** @type {?Outcome} */
   const outcome = trouble ? null : await askIfKnown('outcomes/' + id);

@@ -3,7 +3,8 @@
 import {link, preblockLink, withQuery} from './links.js';
 import {ask} from './observer.js';
 import {buttons, choices, fields, heading, mono, note, problem, section, table, untrusted} from './parts.js';
-import {askRollup, messageOf} from './rollup.js';
+import {Problem, messageOf} from './problems.js';
+import {askRollup} from './rollup.js';
 import {askRows, askTables, rowTable, tablePath} from './rows.js';
 import {make, plural, readable, whole} from './text.js';
 
@@ -105,7 +106,7 @@ function forApi(text, field) {
   const plain = text.replace(/[,\s]/g, '');
   if (field.type !== 'tez') return plain;
   const [, units, fraction = ''] = /^(\d+)(?:\.(\d{1,6}))?(?:tez)?$/.exec(plain) ?? [];
-  if (!units) throw new Error(`field ${field.name}: expected tez with at most 6 decimals, such as 1.5`);
+  if (!units) throw new Problem(`field ${field.name}: expected tez with at most 6 decimals, such as 1.5`);
   return units + fraction.padEnd(6, '0');
 }
 

@@ -5,6 +5,7 @@ import {ask} from './observer.js';
 import {KINDS, details, noVerdict, verdict} from './outcomes.js';
 import {dateAndTime, fields, heading, note, section, table, untrusted} from './parts.js';
 import {copyProof, locate, timeline} from './path.js';
+import {Problem} from './problems.js';
 import {askIfKnown, askOutcomesOf, askRollup} from './rollup.js';
 import {make, plural, readable, whole} from './text.js';
 
@@ -56,7 +57,7 @@ async function ordering({hash, size, data}, place) {
  */
 export async function transactionView({id, query}) {
   const hash = id.toLowerCase();
-  if (!HASH.test(hash)) throw new Error('A transaction’s hash has 64 hex digits.');
+  if (!HASH.test(hash)) throw new Problem('A transaction’s hash has 64 hex digits.');
   const [transaction, {trouble}] = await Promise.all([askIfKnown('transactions/' + hash), askRollup()]);
   const outcome = trouble ? null : await askOutcome(hash, query);
   if (!transaction && !outcome) {

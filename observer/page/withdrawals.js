@@ -14,7 +14,7 @@ import {make} from './text.js';
 const MESSAGE_WITHDRAWALS_MAX = 16;
 const FOLLOWED_MAX = 8;            // in one view, because each takes several requests to the rollup node
 const KNOWN_MAX = 500;
-const UNPAID_MS = 3000, PAID_MS = 300000;      // until it is asked for again
+const KNOWN_MS = 3000;             // until a state is asked for again: after a reload, `dsn dev` undoes even a payment
 const WAIT_MS = 1000;              // after which a view is shown without the states that are missing
 
 const STATES = {
@@ -71,15 +71,24 @@ async function askMessage({first, level, index}) {
   return WAITING[outbox?.status ?? ''] ?? 'sent';
 }
 
+/**
+ * @param {number} number
+ * @param {number} from where its message was last time. A reload of the kernel can put it into another.
+ * @returns {Promise<{first: number, state: State}>}
+ */
+async function askState(number, from) {
+  const message = await findMessage(number, from);
+  if (message) return {first: message.first, state: await askMessage(message)};
+  return from < number ? askState(number, number) : {first: number, state: 'queued'};
+}
+
 /** @param {string} id */
 async function learn(id) {
   const number = Number(id.split('-')[1]), followed = known.get(id) ?? {state: null, first: number, askAt: 0};
   if (performance.now() < followed.askAt) return;
   known.set(id, Object.assign(followed, {askAt: Infinity}));
-  const found = await findMessage(number, followed.first).then(async message =>
-    message ? {first: message.first, state: await askMessage(message)} : {first: number, state: 'queued'},
-  ).catch(() => ({state: 'unknown'}));
-  Object.assign(followed, found, {askAt: performance.now() + (found.state === 'paid' ? PAID_MS : UNPAID_MS)});
+  const found = await askState(number, followed.first).catch(() => ({state: 'unknown'}));
+  Object.assign(followed, found, {askAt: performance.now() + KNOWN_MS});
 }
 
 /**

@@ -1,6 +1,6 @@
 /* The sentences at the top, and the members' table: written once a second, rounded to what matters. */
 
-import {viewTitle} from './explorer.js';
+import {showsNetwork, viewTitle} from './explorer.js';
 import {blocks, isAway, lanes, net, presence, seconds, states} from './facts.js';
 import {light} from './graph.js';
 import {$, clock, listed, make, period, rough, say, spelled, wait, whole} from './text.js';
@@ -27,16 +27,37 @@ function writeHalt(halt) {
   say('halt', `The rollup is halted. ${advice} The cause: ${halt.reason.replace('the rollup is halted: ', '')}.`);
 }
 
+/* The members that are offline, and whether the others are too few. */
+function absent({members, up}) {
+  const isBlind = up && members.every(member => !member.up), away = isBlind ? [] : members.filter(isAway);
+  return {away, isStuck: away.reduce((stake, member) => stake - member.stake, net.stake) < net.network.quorum};
+}
+
+/* What is wrong now, also while the network's view shows an earlier moment. Empty if nothing is. */
+function trouble(isSilent) {
+  const state = states.at(-1);
+  if (isSilent) return 'No word from the observer, so this page may be out of date. It keeps trying.';
+  if (!state) return '';
+  const {away, isStuck} = absent(state), [text, look] = health(state, away, [], isStuck);
+  const rollup = state.rollup?.up === false ? 'The rollup does not answer.' : '';
+  return [isStuck && 'Nothing can be ordered.', look && text, rollup].filter(Boolean).join(' ');
+}
+
+/* The network's view says it in its own sentences. */
+function writeNotice(text) {
+  say('notice', text);
+  $('notice').hidden = !text || showsNetwork();
+  document.title = (text ? '(!) ' : '') + [viewTitle(), 'DSN observer'].filter(Boolean).join(' – ');
+}
+
 export function writeWords() {
   const t = shown(), state = states[lastAt(states, t + LATE)] ?? states[0];
   const isSilent = ours() - net.heard > SILENT;
-  $('silence').hidden = !isSilent || !$('live').hidden;
+  writeNotice(trouble(isSilent));
   writeHalt(net.rollup?.halt);
   if (!state) return say('health', isSilent ? 'No word from the observer yet; trying again.' : '');
   if (met.map(({name}) => name).join() !== net.members.map(({name}) => name).join()) meet();
-  const present = presence(t), isBlind = state.up && state.members.every(({up}) => !up);
-  const away = isBlind ? [] : state.members.filter(isAway);
-  const isStuck = away.reduce((stake, member) => stake - member.stake, net.stake) < net.network.quorum;
+  const present = presence(t), {away, isStuck} = absent(state);
   writeRate(t, isStuck && away);
   const [text, look] = isSilent ? [`No word from the observer since ${clock(net.heard)}; trying again.`, true] :
     health(state, away, present, isStuck);
@@ -53,7 +74,6 @@ export function writeWords() {
   $('shared').hidden = !namespace;
   say('network', committee.slice(0, 8));
   say('epoch', (namespace ? `, namespace ${namespace}` : '') + (handover || namespace ? `, epoch ${epoch}${since}` : ''));
-  document.title = (look ? '(!) ' : '') + [viewTitle(), 'DSN observer'].filter(Boolean).join(' – ');
   state.members.forEach((member, a) => writeMember($('members').rows[a], member, present[a], t));
 }
 function writeMember(row, {up, ready, since, rtt_us: trip}, present, t) {

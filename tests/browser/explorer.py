@@ -214,6 +214,39 @@ def a_withdrawal_is_paid_only_when_the_bridge_says_so(visit: Visit) -> None:
     step("a withdrawal is queued, expires, and is not called paid when the rollup node omits it")
 
 
+def a_reload_undoes_a_payout(visit: Visit, sequencer: ScriptedSequencer) -> None:
+    """`dsn dev` resets L1 for a new kernel. The page asks for the outcome at each refresh."""
+    def refreshes() -> int:
+        return sum("/v1/outcomes/withdrawal-2" in one.target for one in sequencer.asked)
+
+    VALUES["/withdrawals/1/paid"] = ""
+    visit.sees("#payout .status", "Paid")
+    del VALUES["/withdrawals/1/paid"]
+    OUTBOXES[0] = {"outbox_level": 7, "status": "executable", "messages": [{"message_index": 0}]}
+    VALUES["/withdrawals/2/message"] = struct.pack("<3I", 1, 7, 0).hex()
+    VALUES["/withdrawals/1/message"] = struct.pack("<3I", 1, 6, 0).hex()
+    before = refreshes()
+    until(lambda: "Paid" not in visit.sees("#payout .status") or check(refreshes() < before + 10, "it stays paid"),
+          60, "the page asks again")
+    visit.sees("#payout .status", "Executable")
+    step("a paid withdrawal is executable again after a reload of the kernel")
+
+
+def failures_are_in_plain_words(visit: Visit, sequencer: ScriptedSequencer, paid: Outcome) -> None:
+    visit.open("table/orders", "0.25 tez")
+    sequencer.answer_with(502, {"code": "rollup_failed", "message": "http://127.0.0.1:1/global: no reply"})
+    visit.sees("#view", "The rollup node does not answer.")
+    sequencer.answer_with(500, {"code": "of_a_later_release", "message": "/var/lib/dsn: Error 5"})
+    visit.sees("#view", "The observer cannot answer now.")
+    sequencer.answer_with(200, {})
+    visit.sees("#view", "cannot make sense")
+    sequencer.answer_with(503, {"code": "no_state", "message": "loading"})
+    sequencer.rollup = (503, {"code": "no_state", "message": "loading"})
+    visit.open(f"tx/{paid['id']}", "Outcome unknown", "is loading its state", "Ordered in pre-block")
+    visit.browser.check_no_raw_error()
+    step("failures are in plain words, and without the sequencer an ordered transaction has an unknown outcome")
+
+
 def an_application_names_its_unit(visit: Visit, sequencer: ScriptedSequencer, paid: Outcome) -> None:
     visit.open(f"account/{ALICE}", "amount 1500000", "212 units", "does not name its unit")
     sequencer.rollup = (200, {**ROLLUP, "unit": {"name": "<img src=x>", "decimals": 2, "fields": ["amount", "by"]}})
@@ -360,6 +393,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     sequencer = ScriptedSequencer(cluster.base + 2, (200, ROLLUP))
     sequencer.script = lambda exchange: serve(exchange, list(outcomes.values()))
     clusters += [sequencer, browser := Browser(directory, cluster.base + 8, height=1200)]
+    browser.watch_for_raw_errors()
     visit = Visit(browser, f"http://127.0.0.1:{observer.port}", args.build / "browser")
     visit.pictures.mkdir(exist_ok=True)
     an_overdraft_is_no_success(visit, outcomes["overdraft"])
@@ -369,6 +403,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     an_application_names_its_unit(visit, sequencer, outcomes["paid"])
     the_state_can_be_browsed(visit, sequencer)
     a_withdrawal_is_paid_only_when_the_bridge_says_so(visit)
+    a_reload_undoes_a_payout(visit, sequencer)
     a_halt_is_on_every_view(visit, sequencer)
     a_rewind_reloads_the_page(visit, sequencer)
     a_replacement_is_shown(visit, sequencer)
@@ -376,10 +411,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     on_a_dark_phone(visit, outcomes)
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]
     check(not errors, f"the console: {errors}")
-    sequencer.answer_with(503, {"code": "no_state", "message": "loading"})
-    sequencer.rollup = (503, {"code": "no_state", "message": "loading"})
-    visit.open(f"tx/{outcomes['paid']['id']}", "Outcome unknown", "loading", "Ordered in pre-block")
-    step("without the sequencer, an ordered transaction has an unknown outcome")
+    failures_are_in_plain_words(visit, sequencer, outcomes["paid"])
 
 
 if __name__ == "__main__":

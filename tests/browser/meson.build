@@ -13,6 +13,10 @@ if get_option('b_sanitize') == 'none'
     depends: [dsn_node, dsn_tool, dsn_observer], suite: 'full', timeout: 400)
   test('browser_explorer', find_program('explorer.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, dsn_observer], suite: ['cluster', 'ci'], timeout: 400)
+  test('browser_explorer_outages', find_program('explorer_outages.py'),
+    args: ['--build', meson.project_build_root(), '--kernel', kernel_own.full_path()],
+    depends: [kernel_own, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'ci', 'waits'], timeout: 900)
   test('browser_seats', find_program('seats.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_tool, dsn_observer], suite: 'full', timeout: 400)
   test('browser_wrapped', find_program('wrapped.py'), args: ['--build', meson.project_build_root()],

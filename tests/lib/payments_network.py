@@ -20,6 +20,7 @@ class Network(Cluster):
         base = free_port_base(10)
         self.ports = {"rollup": base, "sequencer-1": base + 1, "sequencer-2": base + 2, "observer": base + 3}
         self.urls = {name: f"http://127.0.0.1:{port}" for name, port in self.ports.items()}
+        self.unpacked = self.build / "tests/payments/kernel_payments.wasm"
         self.kernel = directory / "packed.wasm"
         self.running = {}
         self.reads_bridge = True  # else the members ignore the bridge's log, and L1 forces its items
@@ -43,7 +44,7 @@ class Network(Cluster):
 
     def launch(self):
         self.make_committee()
-        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.build / "tests/payments/kernel_payments.wasm",
+        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.unpacked,
                  "--committee", self.committee, "--application", "own", "--bridge", BRIDGE,
                  "--bridge-timeout", BRIDGE_TIMEOUT_LEVELS, "--output", self.kernel)
         for name in PROGRAMS:

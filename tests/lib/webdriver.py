@@ -24,6 +24,12 @@ FEW_FRAMES = """{
     const request = requestAnimationFrame;
     window.requestAnimationFrame = draw => setTimeout(() => request(draw), 250);
 }"""
+# Notes the first URL or internal error that a page shows, however briefly.
+RAW_ERRORS = r"""new MutationObserver(() => {
+    const raw = /.*(https?:|\/v1\/|127\.0\.0\.1|Error\b|undefined|NaN|\[object|to fetch|JSON|mutez|\b[45]\d\d \w+_).*/;
+    const [line] = raw.exec(document.body?.textContent ?? '') ?? [];
+    if (line) sessionStorage.raw ??= line;
+}).observe(document, {subtree: true, childList: true, characterData: true})"""
 
 
 def find_programs():
@@ -84,6 +90,17 @@ class Browser:
     def click(self, selector):
         self.ask("POST", f"/element/{self.element(selector)}/click")
 
+    def double_click(self, selector, pause_ms=150):
+        click = [{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
+        self.point(selector)
+        self.ask("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [
+            *click, {"type": "pause", "duration": pause_ms}, *click]}]})
+
+    def fill(self, selector, text):
+        field = f"/element/{self.element(selector)}"
+        self.ask("POST", f"{field}/clear")
+        self.ask("POST", f"{field}/value", {"text": text})
+
     def write(self, selector, text):
         """Into a field, with Enter at the end."""
         self.ask("POST", f"/element/{self.element(selector)}/value", {"text": text + KEYS["Enter"]})
@@ -114,6 +131,13 @@ class Browser:
     def text(self, selector):
         """As shown: what is hidden has none."""
         return self.run("return document.querySelector(arguments[0]).innerText", selector).replace("\u00a0", " ").strip()
+
+    def watch_for_raw_errors(self):
+        """In the pages that are opened from now on."""
+        self.command("Page.addScriptToEvaluateOnNewDocument", source=RAW_ERRORS)
+
+    def check_no_raw_error(self):
+        check(not (line := self.run("return sessionStorage.raw")), f"the page has shown: {line}")
 
     def log(self):
         """What the console got since the last call."""
