@@ -100,6 +100,7 @@ dsn_sources = files(
   'dev/reload.c',
   'dev/report.c',
   'dev/rewind.c',
+  'dev/wake.c',
   'dev/workspace.c',
   'dsn.c',
   'election/candidate.c',

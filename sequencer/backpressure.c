@@ -131,6 +131,11 @@ void backpressure_note_preblock(struct backpressure *backpressure,
                           now_us_of(backpressure));
 }
 
+void backpressure_skip_preblock(struct backpressure *backpressure, uint64_t index)
+{
+    if (backpressure != NULL && index == backpressure->counted + 1) backpressure->counted++;
+}
+
 void backpressure_note_state(struct backpressure *backpressure,
                              const struct rollup_state *state,
                              struct tezos_slots slots,

@@ -39,6 +39,9 @@ void backpressure_note_preblock(struct backpressure *backpressure,
                                 const struct preblock *header,
                                 uint64_t messages);
 
+/* In place of that, for a pre-block that is no backlog. */
+void backpressure_skip_preblock(struct backpressure *backpressure, uint64_t index);
+
 /* `fees_tez`: of everything that this sequencer has posted. */
 void backpressure_note_state(struct backpressure *backpressure,
                              const struct rollup_state *state,

@@ -364,7 +364,7 @@ static int run(void *context)
     struct program *program = context;
     const struct service_reload reload = {.access = &program->access};
 
-    mocks_serve(program->mocks);
+    mocks_serve(program->mocks, program->sequencer);
     service_serve(program->base, &reload, "sequencer: API on port %u", http_api_port(program->api));
     const enum mocks_end end = mocks_end(program->mocks);
     if (program->has_unstored_alarm) return EXIT_USAGE; /* which the units do not restart */

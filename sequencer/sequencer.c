@@ -324,10 +324,15 @@ static void show_to_resends(struct sequencer *sequencer, const struct da_prebloc
 static void on_preblock(void *context, const struct da_preblock *preblock)
 {
     struct sequencer *sequencer = context;
+    const struct sequencer_options *options = &sequencer->options;
     const uint64_t messages = count_messages(sequencer, preblock);
     struct error_line line;
 
-    backpressure_note_preblock(sequencer->backpressure, &preblock->header, messages);
+    if (options->is_history != NULL &&
+        options->is_history(options->history_context, &preblock->header))
+        backpressure_skip_preblock(sequencer->backpressure, preblock->header.index);
+    else
+        backpressure_note_preblock(sequencer->backpressure, &preblock->header, messages);
     wakeups_note_preblock(sequencer->wakeups, &preblock->header);
     if (!ahead_note_certified(sequencer->ahead, preblock, &line))
         sequencer_alarm(sequencer, line.text);

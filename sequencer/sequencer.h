@@ -59,6 +59,10 @@ struct sequencer_options {
     struct wakeups_settings wakeups;
     uint32_t replays; /* as in struct cursor_history */
     uint32_t rewinds; /* those of them that `dsn rewind` has caused */
+
+    /* True for a pre-block that a simulated L1 takes at full speed, so that it is no backlog. NULL: there are none. */
+    bool (*is_history)(void *context, const struct preblock *header);
+    void *history_context;
 };
 
 /* Begins to work. Never NULL. */

@@ -112,7 +112,8 @@ bool accounts_has_alice(const struct running *running)
            has_deposit(running, &alice);
 }
 
-static enum status deposit_unless_done(const struct running *running,
+static enum status deposit_unless_done(bool *has_sent,
+                                       const struct running *running,
                                        const struct account *account,
                                        struct error_line *error)
 {
@@ -122,6 +123,7 @@ static enum status deposit_unless_done(const struct running *running,
 
     CHECK(wallet_address_parse(&receiver, text_view(account->address)));
     hex_encode(hex, receiver.bytes, sizeof receiver);
+    *has_sent |= json_is_null(answer);
     if (json_is_null(answer))
         answer = ask(&running->node, "/l1/deposit",
                      json_pack("{s:s, s:s, s:I}", "source", SOURCE, "data", hex, "mutez",
@@ -130,6 +132,22 @@ static enum status deposit_unless_done(const struct running *running,
     const enum status status = answer != NULL ? OK : ERR_IO;
 
     json_decref(answer);
+    return status;
+}
+
+/* The level that has the deposits, and the two that make it final, come at once. */
+static enum status hurry_l1(const struct running *running, struct error_line *error)
+{
+    enum status status = OK;
+
+    for (json_int_t first = 0; status == OK; status = running->pause(running->context, error)) {
+        json_t *before = ask(&running->node, "/admin/advance?seconds=0", json_object(), error);
+        const json_int_t level = json_integer_value(json_object_get(before, "level"));
+
+        json_decref(before);
+        if (first == 0) first = level;
+        if (level == 0 || level >= first + 3) break;
+    }
     return status;
 }
 
@@ -175,6 +193,7 @@ enum status accounts_fund(const struct running *running,
     struct account accounts[KNOWN];
     enum status status = OK;
     size_t count = 0;
+    bool has_sent = false;
 
     for (size_t i = 0; status == OK && i < KNOWN; i++)
         if (takes(rollup, known[i].scheme))
@@ -184,7 +203,8 @@ enum status accounts_fund(const struct running *running,
         return OK;
     }
     for (size_t i = 0; status == OK && i < count; i++)
-        status = deposit_unless_done(running, &accounts[i], error);
+        status = deposit_unless_done(&has_sent, running, &accounts[i], error);
+    if (status == OK && has_sent) status = hurry_l1(running, error);
     if (status == OK)
         log_info("dev: these accounts begin with a deposit of %d tez; their keys are public",
                  FUNDS_TEZ);

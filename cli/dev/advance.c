@@ -6,10 +6,12 @@
 
 #include "cli/dev/outcome_lines.h"
 #include "cli/dev/reload.h"
+#include "cli/dev/wake.h"
 #include "common/clock.h"
 #include "common/dev_clock.h"
 #include "common/json_fields.h"
 #include "common/log.h"
+#include "common/wallet/wallet.h"
 
 #define SECOND_US       UINT64_C(1000000)
 #define OFFSET_DAYS_MAX 3650u
@@ -93,24 +95,73 @@ static enum status advance_l1(const struct running *running,
     }
 }
 
-/* In the sequencer's state. By the running clock, because a timer can continue in the next pre-block. */
-static bool has_due_timer(const struct running *running)
+/* At the observer. 0 while it lacks that pre-block. */
+static uint64_t timestamp_of(const struct running *running, uint64_t index)
 {
     struct error_line ignored;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/v1/preblocks/%" PRIu64, index);
+    json_t *preblock = ask(&running->observer, path, NULL, &ignored);
+    const json_int_t timestamp = json_integer_value(json_object_get(preblock, "timestamp"));
+
+    json_decref(preblock);
+    return (uint64_t)timestamp;
+}
+
+/* Waits until the observer has a pre-block of the present time. `ret_index` is 0 if a governance has stopped the committee. */
+static enum status make_preblock(uint64_t *ret_index,
+                                 const struct running *running,
+                                 struct error_line *error)
+{
+    const uint64_t deadline_us = clock_now_us() + running->plan->timeout, now_ms = clock_wall_ms();
+    struct error_line reason = {"the observer does not get it"};
+    enum status status = OK;
+
+    for (*ret_index = 0; status == OK; status = running->pause(running->context, error)) {
+        const enum status ordered = *ret_index == 0 ? wake_order(ret_index, running, &reason) : OK;
+
+        if (ordered != OK && running->plan->governance[0] != '\0') return OK;
+        if (ordered == ERR_CONFIG) return error_line_set(error, ERR_IO, "%s", reason.text);
+        const uint64_t timestamp = *ret_index == 0 ? 0 : timestamp_of(running, *ret_index);
+
+        if (timestamp >= now_ms) return OK;
+        if (timestamp > 0) *ret_index = 0; /* its leader is from before the advance */
+        if (clock_now_us() >= deadline_us)
+            return error_line_set(error, ERR_IO, "no pre-block within " PLAN_TIMEOUT_TEXT ": %s",
+                                  reason.text);
+    }
+    return status;
+}
+
+enum progress { PROGRESS_BEHIND, PROGRESS_TIMERS_DUE, PROGRESS_DONE };
+
+/* Of the sequencer's state, which must have the pre-block `*index`. That becomes the state's last one. A timer is due by the running
+ * clock, because it can continue in the next pre-block. */
+static enum progress read_progress(uint64_t *index, const struct running *running)
+{
+    struct error_line ignored;
+    char path[128];
     uint8_t record[64];
     size_t len = 0;
-    json_t *answer = ask(&running->sequencer, "/v1/state?path=/state/timers", NULL, &ignored);
 
+    (void)snprintf(path, sizeof path,
+                   "/v1/state?path=" TIMERS_PATH "&timeout_ms=500&after=%" PRIu64, *index);
+    json_t *answer = ask(&running->sequencer, path, NULL, &ignored);
+
+    if (answer == NULL) return PROGRESS_BEHIND;
     (void)rollup_read_hex(record, &len, sizeof record, json_object_get(answer, "value"));
+    *index = u64_max(*index, (uint64_t)json_integer_value(json_object_get(answer, "preblock")));
     json_decref(answer);
     struct reader reader = reader_make(record, len);
     const uint64_t earliest_ms = reader_u64(&reader);
 
-    return earliest_ms != 0 && earliest_ms <= clock_wall_ms();
+    return earliest_ms != 0 && earliest_ms <= clock_wall_ms() ? PROGRESS_TIMERS_DUE : PROGRESS_DONE;
 }
 
 /* A new kernel may have other timers, and there is no state to ask during its reload. */
-static enum status await_timers(bool *ret_is_due,
+static enum status await_timers(enum progress *ret_progress,
+                                uint64_t *index,
                                 const struct running *running,
                                 struct error_line *error)
 {
@@ -121,7 +172,9 @@ static enum status await_timers(bool *ret_is_due,
         status = running->settle(&run, running->context, error);
         const uint64_t deadline_us = clock_now_us() + TIMERS_WAIT_US;
 
-        while (status == OK && (*ret_is_due = has_due_timer(running)) &&
+        while (status == OK &&
+               ((*ret_progress = read_progress(index, running)) != PROGRESS_DONE ||
+                running_last_preblock(running) < *index) &&
                clock_now_us() < deadline_us)
             status = running->pause(running->context, error);
     } while (status == OK && reload_disturbs(running, run));
@@ -167,7 +220,11 @@ static void describe_timers(char *ret,
 
 enum status advance_run(const struct running *running, uint64_t seconds, struct error_line *line)
 {
+    static const char *const remarks[] = {[PROGRESS_BEHIND] = "; the state does not have it yet",
+                                          [PROGRESS_TIMERS_DUE] = "; timers are still due",
+                                          [PROGRESS_DONE] = ""};
     char duration[32], time[ADVANCE_TIME_BYTES], timers[352];
+    char place[64] = "without a pre-block, because the members order none";
 
     if (running->plan->seats > 0)
         return error_line_set(line, ERR_CONFIG,
@@ -186,18 +243,20 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
         return error_line_set(line, ERR_IO, "%s/clock: %s", running->workspace->path,
                               strerror(errno));
     struct error_line reason;
-    bool is_due = false;
+    enum progress progress = PROGRESS_DONE;
+    uint64_t index = 0;
 
     config_format_duration(duration, seconds * SECOND_US);
     log_info("dev: advanced by %s to %s", duration, advance_time_text(time));
-    status = await_timers(&is_due, running, &reason);
+    status = make_preblock(&index, running, &reason);
+    if (status == OK && index > 0) status = await_timers(&progress, &index, running, &reason);
     if (status != OK)
         return error_line_set(line, status, "advanced by %s, but the timers may not have run: %s",
                               duration, reason.text);
     describe_timers(timers, sizeof timers, running, last);
+    if (index > 0) (void)snprintf(place, sizeof place, "in pre-block %" PRIu64, index);
     return error_line_set(
-        line, OK, "advanced by %s to %s%s%s%s", duration, time, timers,
-        is_due ? "; timers are still due" : "",
+        line, OK, "advanced by %s to %s %s%s%s%s", duration, time, place, timers, remarks[progress],
         reload_state(running) == RELOAD_REFUSED
             ? "; the kernel's file is missing or invalid, so the one before it runs"
             : "");

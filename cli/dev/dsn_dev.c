@@ -1,6 +1,7 @@
 /* dsn dev: starts the programs of plan.h in order, and stops all of them when one ends. */
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -21,7 +22,8 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-#define POLL_US          50000u
+#define POLL_US_MIN      2000u /* a pause grows by an eighth, from each new wait on */
+#define POLL_US_MAX      50000u
 #define PROBE_TIMEOUT_US 2000000u
 #define ASK_TIMEOUT_US   30000000u /* of a request that is not repeated */
 #define STOP_TIMEOUT_US  10000000u /* from SIGTERM to SIGKILL */
@@ -43,7 +45,8 @@ struct dev {
     struct workspace workspace;
     struct service services[WORKSPACE_NODES_MAX + 2]; /* nodes, sequencer, observer */
     size_t count;
-    size_t dispensable;   /* the first so many may end: a governance can replace the committee */
+    size_t dispensable; /* the first so many may end: a governance can replace the committee */
+    uint32_t pause_us;
     uint64_t deadline_us; /* of the start, or of a reload */
     char urls[3][ADDRESS_TEXT_BYTES_MAX];
     struct running running;
@@ -107,16 +110,28 @@ static void report_news(struct dev *dev)
     report_step(dev->report);
 }
 
-/* One step of every wait. Fails after a signal, or when a service has ended. */
-static enum status pause_and_check(struct dev *dev, struct error_line *error)
+static void doze(struct dev *dev)
 {
-    (void)usleep(POLL_US);
+    (void)usleep(dev->pause_us);
+    dev->pause_us = (uint32_t)u64_min(dev->pause_us + dev->pause_us / 8, POLL_US_MAX);
+}
+
+/* Fails after a signal, or when a service has ended. */
+static enum status check_services(struct dev *dev, struct error_line *error)
+{
     if (is_stopping) return error_line_set(error, ERR_IO, "interrupted");
     for (size_t i = 0; i < dev->count; i++)
         if (!child_is_running(&dev->services[i].child) && i >= dev->dispensable)
             return child_explain(&dev->services[i].child, error);
     if (dev->is_reporting) report_news(dev);
     return OK;
+}
+
+/* One step of every wait. */
+static enum status pause_and_check(struct dev *dev, struct error_line *error)
+{
+    doze(dev);
+    return check_services(dev, error);
 }
 
 static struct answer probe(const struct service *service,
@@ -150,6 +165,7 @@ static enum status wait_for(struct dev *dev,
     uint64_t notice_us = clock_now_us() + NOTICE_AFTER_US;
     struct error_line reason = {""};
 
+    dev->pause_us = POLL_US_MIN;
     for (int code; (code = ask_code(service, path, &reason)) != 200;) {
         if (strstr(reason.text, REMOVED_TEXT) != NULL) break;
         const enum status status = pause_and_check(dev, error);
@@ -190,17 +206,18 @@ static enum status start_services(struct dev *dev, size_t first, struct error_li
 }
 
 /* Stops the services from `first` on. */
-static void stop_services(struct dev *dev, size_t first)
+static void stop_services(struct dev *dev, size_t first, int signal)
 {
     const uint64_t deadline_us = clock_now_us() + STOP_TIMEOUT_US;
 
+    dev->pause_us = POLL_US_MIN;
     for (size_t i = first; i < dev->count; i++)
-        child_signal(&dev->services[i].child, SIGTERM);
+        child_signal(&dev->services[i].child, signal);
     while (dev->count > first) {
         struct child *child = &dev->services[--dev->count].child;
 
         while (child_is_running(child) && clock_now_us() < deadline_us)
-            (void)usleep(POLL_US);
+            doze(dev);
         child_close(child);
     }
 }
@@ -455,6 +472,7 @@ static void take_request(struct dev *dev)
     const int connection = control_accept(&request, dev->control);
 
     if (connection < 0) return;
+    dev->pause_us = POLL_US_MIN;
     enum status status = settle(&run, dev, &line);
 
     /* Who gives up during that wait, or behind another request, does not expect an effect later. */
@@ -492,8 +510,11 @@ static enum status serve(struct dev *dev, struct error_line *error)
     status = announce(dev, error);
     if (status == OK && dev->rewinder >= 0) answer_rewinder(dev);
     dev->is_reporting = true;
-    while (status == OK && dev->rewinder < 0 && (status = pause_and_check(dev, error)) == OK)
-        take_request(dev);
+    while (status == OK && dev->rewinder < 0) {
+        (void)poll(&(struct pollfd){.fd = dev->control, .events = POLLIN}, 1, POLL_US_MAX / 1000);
+        status = check_services(dev, error);
+        if (status == OK) take_request(dev);
+    }
     dev->is_reporting = false;
     report_free(dev->report);
     return status;
@@ -508,8 +529,8 @@ static enum status run_network(struct dev *dev, struct error_line *error)
     if (status == OK) status = add_namespace(dev, error);
     if (status == OK) status = open_election(dev, error);
     if (status == OK) status = serve(dev, error);
-    stop_services(dev, dev->workspace.nodes);
-    stop_services(dev, 0);
+    stop_services(dev, dev->workspace.nodes, SIGTERM);
+    stop_services(dev, 0, status == OK ? SIGKILL : SIGTERM); /* a rewind deletes their stores */
     return status;
 }
 
@@ -548,6 +569,7 @@ int dsn_dev(int argc, char **argv)
     struct error_line error = {""};
 
     dev.control = dev.rewinder = -1;
+    dev.pause_us = POLL_US_MIN;
     ignore_submit_level();
     const int code = config_start(&dev.plan, NULL, &plan_program, argc, argv);
 

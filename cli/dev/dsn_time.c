@@ -28,7 +28,8 @@ static const struct config_program advance_program = {
     .arguments_max = 1,
     .about =
         "Moves the time of a running dsn dev forward, by a duration such as 90s, 2h or 1d. "
-        "Due timers run, signed calls expire, and the simulated L1 skips a level for each second.",
+        "Due timers run, signed calls expire, and the simulated L1 skips a level for each second. "
+        "Prints the number of a pre-block with the new time, to which dsn rewind can return.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -116,6 +116,20 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     if (!event_pending(rollup->step, EV_TIMEOUT, NULL)) event_add(rollup->step, &no_time);
 }
 
+void local_rollup_tick(struct local_rollup *rollup)
+{
+    const struct timeval period = time_of(rollup->options.block_time_us);
+
+    if (!event_pending(rollup->tick, EV_TIMEOUT, NULL)) return; /* it has failed */
+    event_add(rollup->tick, &period);
+    on_tick(-1, 0, rollup);
+}
+
+static void on_advance(void *rollup)
+{
+    local_rollup_tick(rollup);
+}
+
 enum status local_rollup_open(struct local_rollup **ret_rollup,
                               struct event_base *base,
                               const struct local_rollup_options *options,
@@ -142,6 +156,7 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
     if (past.committee_path != NULL && past.directory != NULL)
         rollup_node_replay_upgrades(rollup->node, &past);
     rpc_set_seats(rollup->rpc, rollup->seats);
+    rpc_set_on_advance(rollup->rpc, on_advance, rollup);
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);
     rollup->inject = event_new(base, -1, 0, on_inject, rollup);
@@ -163,7 +178,7 @@ void local_rollup_close(struct local_rollup *rollup)
     free(rollup);
 }
 
-const struct rollup_node *local_rollup_node(const struct local_rollup *rollup)
+struct rollup_node *local_rollup_node(const struct local_rollup *rollup)
 {
     return rollup->node;
 }

@@ -29,7 +29,10 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
                               struct error_line *error);
 void local_rollup_close(struct local_rollup *rollup); /* NULL is fine */
 
-const struct rollup_node *local_rollup_node(const struct local_rollup *rollup);
+/* Makes the next level now, unless the kernel is running. The block time begins again. */
+void local_rollup_tick(struct local_rollup *rollup);
+
+struct rollup_node *local_rollup_node(const struct local_rollup *rollup);
 uint16_t local_rollup_port(const struct local_rollup *rollup);
 
 #endif

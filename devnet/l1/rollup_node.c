@@ -33,6 +33,7 @@ struct rollup_node {
     bool exit_on_missing_page;
     bool in_level;
     bool may_inject;
+    bool holds_messages, holds_skips;
     bool skips_timelock;
     struct past_upgrades *past_upgrades;
     const char *prefix;
@@ -430,6 +431,16 @@ bool rollup_node_advance(struct rollup_node *node, uint64_t seconds)
     return time_skip_add(&node->skip, rollup_node_head(node)->level, seconds);
 }
 
+void rollup_node_hold_messages(struct rollup_node *node, bool holds)
+{
+    node->holds_messages = holds;
+}
+
+void rollup_node_hold_skips(struct rollup_node *node, bool holds)
+{
+    node->holds_skips = holds;
+}
+
 static void begin_level(struct rollup_node *node)
 {
     const struct bytes *messages;
@@ -437,7 +448,8 @@ static void begin_level(struct rollup_node *node)
     node->due--;
     maybe_reorg(node);
     const struct rollup_block *head = rollup_node_head(node);
-    const int32_t skipped = time_skip_take(&node->skip, head->state, node->prefix);
+    const int32_t skipped =
+        node->holds_skips ? 0 : time_skip_take(&node->skip, head->state, node->prefix);
     node->timestamp += skipped;
     struct pvm_level level = {.level = head->level + skipped + 1,
                               .predecessor_timestamp = head->timestamp + skipped};
@@ -462,7 +474,7 @@ static void begin_level(struct rollup_node *node)
 
 void rollup_node_inject(struct rollup_node *node)
 {
-    if (node->may_inject) batcher_inject(node->batcher);
+    if (node->may_inject && !node->holds_messages) batcher_inject(node->batcher);
     node->may_inject = false;
 }
 

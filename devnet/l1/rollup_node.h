@@ -100,6 +100,10 @@ void rollup_node_replay_upgrades(struct rollup_node *node,
 /* As time_skip_add. */
 bool rollup_node_advance(struct rollup_node *node, uint64_t seconds);
 
+/* While they are held, posted messages stay in the batcher, and an advance waits. */
+void rollup_node_hold_messages(struct rollup_node *node, bool holds);
+void rollup_node_hold_skips(struct rollup_node *node, bool holds);
+
 /* What goes wrong on purpose: to be read, or set with faults_set. */
 struct faults *rollup_node_faults(struct rollup_node *node);
 

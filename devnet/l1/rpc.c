@@ -293,6 +293,12 @@ void rpc_set_seats(struct rpc *rpc, struct seats *seats)
     rpc->seats = seats;
 }
 
+void rpc_set_on_advance(struct rpc *rpc, void (*on_advance)(void *context), void *context)
+{
+    rpc->on_advance = on_advance;
+    rpc->context = context;
+}
+
 static void serve_seats(void *context, struct http_request *request)
 {
     struct rpc *rpc = context;

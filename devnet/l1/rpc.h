@@ -43,6 +43,9 @@ uint16_t rpc_port(const struct rpc *rpc);
 /* Serves them from now on. They must outlive the RPC. */
 void rpc_set_seats(struct rpc *rpc, struct seats *seats);
 
+/* Called after each POST /admin/advance. */
+void rpc_set_on_advance(struct rpc *rpc, void (*on_advance)(void *context), void *context);
+
 /* A block was made: tells everyone who monitors. */
 void rpc_new_block(struct rpc *rpc);
 

@@ -189,9 +189,11 @@ void rpc_post_advance(void *context, struct http_request *request)
 
     if (!rpc_is_local(request)) return;
     if (text == NULL || !text_read_decimal(&seconds, text_view(text), 0) ||
-        !rollup_node_advance(rpc->node, seconds))
+        !rollup_node_advance(rpc->node, seconds)) {
         http_fail(request, 400, "bad_request",
                   "seconds: expected a number that keeps the level below %d", TIME_SKIP_LEVEL_MAX);
-    else
-        http_reply_json(request, 200, rpc_header(rpc->node, rollup_node_head(rpc->node)));
+        return;
+    }
+    http_reply_json(request, 200, rpc_header(rpc->node, rollup_node_head(rpc->node)));
+    if (rpc->on_advance != NULL) rpc->on_advance(rpc->context);
 }

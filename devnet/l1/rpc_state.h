@@ -30,7 +30,9 @@ struct rpc_held;
 struct rpc {
     struct event_base *base;
     struct rollup_node *node;
-    struct seats *seats; /* or NULL */
+    struct seats *seats;               /* or NULL */
+    void (*on_advance)(void *context); /* or NULL */
+    void *context;
     struct http_server *server;
     struct rpc_monitor monitors[RPC_MONITORS_MAX];
     struct rpc_listed listed[RPC_LISTED_MAX];

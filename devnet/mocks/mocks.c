@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/dev_clock.h"
 #include "common/dev_files.h"
 #include "common/log.h"
 #include "devnet/committee/mock_consensus.h"
 #include "devnet/l1/local_rollup.h"
+#include "devnet/mocks/catch_up.h"
 #include "devnet/mocks/mock_kernel.h"
 #include "devnet/mocks/replays.h"
 #include "sequencer/kernel_flag.h"
@@ -32,6 +34,7 @@ struct mocks {
     struct dev_stamp
         stamp; /* of --kernel before this run read it, so that no later change is missed */
     struct local_rollup *rollup;
+    struct catch_up *catch_up; /* of a new rollup of `dsn dev`, or NULL */
     struct mock_kernel *watch;
     struct engine *compiler; /* of the kernel's next version, or NULL */
 };
@@ -203,6 +206,22 @@ static enum status follow_rewind(const struct mocks *mocks,
     return ledger_cut_journal(journal, time_ms, error);
 }
 
+static void connect_sequencer(struct mocks *mocks,
+                              struct sequencer_options *options,
+                              const struct address *address)
+{
+    const struct rollup_block *head = rollup_node_head(local_rollup_node(mocks->rollup));
+
+    options->rollup_node = url_of_address(address);
+    options->rollup_node.port = local_rollup_port(mocks->rollup);
+    options->batcher = options->publisher = options->rollup_node;
+    /* Its separate node for DAL slots. */
+    (void)snprintf(options->publisher.path, sizeof options->publisher.path, "/publisher/1");
+    if (mocks->is_wrapped) options->kernel_is_pinned = false; /* its author tries upgrades */
+    if (dev_clock_is_used() && head->level == ROLLUP_ORIGINATION_LEVEL)
+        mocks->catch_up = catch_up_open(mocks->run.base, mocks->rollup, options);
+}
+
 enum status mocks_open_rollup(struct mocks *mocks,
                               struct sequencer_options *options,
                               struct error_line *error)
@@ -253,19 +272,14 @@ enum status mocks_open_rollup(struct mocks *mocks,
         keep_nothing(options);
     }
     status = local_rollup_open(&mocks->rollup, mocks->run.base, &mock, error);
-    if (status != OK) return status;
-    options->rollup_node = url_of_address(&mock.address);
-    options->rollup_node.port = local_rollup_port(mocks->rollup);
-    options->batcher = options->publisher = options->rollup_node;
-    /* Its separate node for DAL slots. */
-    (void)snprintf(options->publisher.path, sizeof options->publisher.path, "/publisher/1");
-    if (mocks->is_wrapped) options->kernel_is_pinned = false; /* its author tries upgrades */
-    return OK;
+    if (status == OK) connect_sequencer(mocks, options, &mock.address);
+    return status;
 }
 
-void mocks_serve(struct mocks *mocks)
+void mocks_serve(struct mocks *mocks, struct sequencer *sequencer)
 {
     if (!mocks->settings->mock_rollup) return;
+    if (mocks->catch_up != NULL) catch_up_start(mocks->catch_up, sequencer);
     note_watched(mocks, mocks->is_built ? &(struct dev_watched){mocks->stamp, false} : NULL);
     if (mocks->is_built)
         mocks->watch = mock_kernel_watch(mocks->run.base, mocks->settings->kernel, mocks->stamp,
@@ -281,7 +295,9 @@ void mocks_close(struct mocks *mocks)
 {
     mock_kernel_close(mocks->watch);
     engine_close(mocks->compiler);
+    catch_up_close(mocks->catch_up);
     local_rollup_close(mocks->rollup);
+    mocks->catch_up = NULL;
     mocks->watch = NULL;
     mocks->compiler = NULL;
     mocks->rollup = NULL;

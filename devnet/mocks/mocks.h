@@ -47,7 +47,7 @@ enum status mocks_open_rollup(struct mocks *mocks,
                               struct error_line *error);
 
 /* Just before the loop runs. */
-void mocks_serve(struct mocks *mocks);
+void mocks_serve(struct mocks *mocks, struct sequencer *sequencer);
 
 /* Why the mocks have ended the loop. */
 enum mocks_end {

@@ -119,6 +119,7 @@ cluster_tests = {
   'cluster_dev': ['node/dev.py', 'ci', 800, [wallets_built['payments'], kernel_token_library]],
   'cluster_dev_history': ['node/dev_history.py', 'ci', 600,
     [wallets_built['payments'], kernel_calls, kernel_upgrading_library, wrapped_guest, libdsn_probe]],
+  'cluster_dev_replay': ['node/dev_replay.py', 'ci', 600, wallets_built['payments']],
   'cluster_dev_seats': ['node/dev_seats.py', 'ci waits', 900],
   'cluster_dev_timers': ['node/dev_timers.py', 'ci', 600, alarms_kernel],
   'cluster_doctor': ['node/doctor.py', 'ci release', 800],

@@ -1,6 +1,7 @@
 #include "consensus/node/l1/backlog.h"
 
 #include "common/clock.h"
+#include "common/dev_clock.h"
 #include "common/log.h"
 #include "consensus/node/l1/rollup_watch.h"
 
@@ -75,7 +76,7 @@ static void note_stored(void *context, const struct preblock_record *record)
     const struct preblock *header = &record->header;
 
     if (backlog->witness != NULL) witness_note_own(backlog->witness, header);
-    if (header->index > backlog->applied)
+    if (header->index > backlog->applied && !dev_clock_is_used())
         pressure_note_ordered(backlog->pressure, header->index, header->bytes, clock_now_us());
 }
 
@@ -97,7 +98,7 @@ static void recover_past(struct backlog *backlog, const struct past_view *past)
                               clock_now_us());
 }
 
-/* The backlog begins as the stored pre-blocks above `applied`. */
+/* The backlog begins as the stored pre-blocks above `applied`. The L1 of `dsn dev` takes those at full speed. */
 static void recover(struct backlog *backlog)
 {
     const struct stores *stores = backlog->stores;
@@ -105,7 +106,7 @@ static void recover(struct backlog *backlog)
     pressure_free(backlog->pressure);
     backlog->pressure = pressure_new(&backlog->runtime->options.pressure);
     if (stores->epochs->newest == NULL) return;
-    recover_past(backlog, past_view(stores->past));
+    if (!dev_clock_is_used()) recover_past(backlog, past_view(stores->past));
     epochs_read_recent(stores->epochs, backlog->namespace, note_stored, backlog);
 }
 

@@ -102,6 +102,26 @@ def advances_and_rewinds(author: Author) -> None:
     step("dsn rewind returns to a pre-block, and the network goes on")
 
 
+def advance(author: Author, duration: str) -> int:
+    said = author.run(f"dsn advance {duration}")
+    index = int(re.findall(r" UTC in pre-block (\d+)\n", said)[0])
+    newest = json.loads(answer_of(author.url + "/v1/status"))["archive"]["last"]
+    check(newest == author.rollup("preblock") == index, f"the observer and the sequencer have it: {said}")
+    return index
+
+
+def returns_to_an_advance(author: Author) -> None:
+    kept, before, lines = author.rollup("preblock"), author.run("dsn table balance"), author.log().count("refused")
+    snapshot = advance(author, "1d")
+    check(snapshot == kept + 1, "an advance without timers makes a pre-block")
+    author.call(f"pay 1 tez to {OTHER}")
+    author.run(f"dsn advance 1d; dsn rewind {snapshot}")
+    check(round((author.rollup("time_ms") / 1000 - time.time()) / DAY) == 1, "the time of the first advance")
+    check(author.run("dsn table balance") == before and author.log().count("refused") == lines, author.log())
+    author.run(f"dsn rewind {kept}")
+    step("a rewind returns to the state just after an advance")
+
+
 def clients_follow(author: Author) -> None:
     signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
     caller, watcher, reader = (dsn.Rollup(author.url) for _ in range(3))
@@ -231,8 +251,9 @@ def wrapped(author: Author) -> None:
     author.put((author.build / GUEST).read_bytes())
     author.launch().ready()
     _, (first, _) = finalize(author.url, b"today")
-    author.run("dsn advance 1d")
+    advance(author, "1d")
     finalize(author.url, b"tomorrow")
+    check(author.on_l1("/count") == struct.pack("<I", 3), "the advance gives the guest one message")
     check(struct.unpack_from("<Q", author.on_l1("/dsn/wrapper"), 152)[0] > time.time() + DAY - 600, "the guest's time")
     author.run(f"dsn rewind {first}")
     finalize(author.url, b"again")
@@ -254,7 +275,8 @@ def wrapped(author: Author) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
-    for part in funds_and_outcomes, reloads, advances_and_rewinds, clients_follow, followers_stop, repeats_an_upgrade:
+    for part in (funds_and_outcomes, reloads, advances_and_rewinds, returns_to_an_advance, clients_follow,
+                 followers_stop, repeats_an_upgrade):
         part(author)
     (directory / "guest").mkdir()
     wrapped(Author(args.build, directory / "guest", started))

@@ -1,0 +1,94 @@
+#include "cli/dev/wake.h"
+
+#include <event2/event.h>
+#include <stdlib.h>
+
+#include "clients/grpc/members/members.h"
+#include "common/json_fields.h"
+#include "common/wallet/wallet.h"
+#include "common/wrapped/wrapped.h"
+
+struct wake {
+    struct event_base *base;
+    struct network network;
+    uint64_t index; /* 0: it was not ordered */
+    bool is_done, is_refused;
+    struct error_line *error;
+};
+
+static void on_done(void *context,
+                    enum submitted result,
+                    const struct receipt *receipt,
+                    const char *text)
+{
+    struct wake *wake = context;
+
+    if (result == SUBMITTED_OK)
+        wake->index = receipt->index;
+    else
+        (void)error_line_set(wake->error, ERR_IO, "%s", text);
+    wake->is_done = true;
+    wake->is_refused = result == SUBMITTED_REFUSED;
+    event_base_loopbreak(wake->base);
+}
+
+static enum status submit(struct wake *wake, struct bytes transaction)
+{
+    static const struct config_list no_urls;
+    static const struct client_access no_access;
+    const struct members_options options = {.primaries = &no_urls,
+                                            .workers = &no_urls,
+                                            .network = &wake->network,
+                                            .access = &no_access};
+    struct members *members;
+    const enum status status = members_open(&members, wake->base, &options, wake->error);
+
+    if (status != OK) return status;
+    members_submit(members, transaction.data, transaction.len,
+                   &(struct submission){.done = on_done, .context = wake, .committed = true});
+    if (!wake->is_done) event_base_dispatch(wake->base);
+    members_close(members);
+    return wake->index > 0 ? OK : wake->is_refused ? ERR_CONFIG : ERR_IO;
+}
+
+static bool is_wrapped(const struct running *running)
+{
+    struct error_line ignored; /* the file has the answer too, unless it is being replaced */
+    json_t *rollup = ask(&running->sequencer, "/v1/rollup", NULL, &ignored);
+    const bool has_guest = rollup != NULL ? json_is_true(json_object_get(rollup, "wrapped"))
+                                          : plan_has_guest(running->plan);
+
+    json_decref(rollup);
+    return has_guest;
+}
+
+enum status wake_order(uint64_t *ret_index, const struct running *running, struct error_line *error)
+{
+    static const uint8_t empty_message[WRAPPED_LIST_PREFIX_BYTES + 2] = WRAPPED_LIST_PREFIX;
+    static const struct bytes list = {empty_message, sizeof empty_message};
+    struct wake *wake = calloc(1, sizeof *wake);
+
+    CHECK(wake != NULL);
+    wake->base = event_base_new();
+    CHECK(wake->base != NULL);
+    wake->error = error;
+    enum status status = handovers_load_network(&wake->network, running->workspace->committee_path,
+                                                running->plan->namespace, error);
+
+    if (status == OK) status = submit(wake, is_wrapped(running) ? list : text_view(TIMERS_WAKEUP));
+    if (status == OK) *ret_index = wake->index;
+    network_close(&wake->network);
+    event_base_free(wake->base);
+    free(wake);
+    return status;
+}
+
+bool wake_is_outcome(const json_t *outcome)
+{
+    struct digest hash;
+    char id[2 * sizeof hash + 1];
+
+    crypto_hash_one(&hash, TIMERS_WAKEUP, sizeof TIMERS_WAKEUP - 1);
+    hex_encode(id, hash.bytes, sizeof hash);
+    return json_has_text(outcome, "id", id) && json_has_text(outcome, "status", "refused");
+}
