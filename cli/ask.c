@@ -94,6 +94,30 @@ static void on_done(void *context, const struct tezos_reply *reply)
                              question->server->flag, reply->code);
 }
 
+/* A command asks many times, so it reads the authorities and the token again only when a server has other files. */
+static enum status load_access(const struct client_access **ret,
+                               const struct server *server,
+                               bool is_https,
+                               struct error_line *error)
+{
+    static struct client_access access;
+    static char *loaded; /* the settings of `access`, or NULL */
+    enum status status = OK;
+    char *wanted;
+
+    CHECK(asprintf(&wanted, "%d\n%s\n%s", is_https, server->tls_ca, server->token_file) > 0);
+    if (loaded == NULL || strcmp(loaded, wanted) != 0) {
+        client_access_clear(&access);
+        status = client_access_load(&access, is_https, server->tls_ca, "--token-file",
+                                    server->token_file, error);
+    }
+    free(loaded);
+    loaded = status == OK ? wanted : NULL;
+    if (status != OK) free(wanted);
+    *ret = &access;
+    return status;
+}
+
 /* `ret_rollup` gets the rollup that the answer names, or "". */
 static enum status send_request(struct answer *ret_answer,
                                 char ret_rollup[HTTP_HEADER_BYTES_MAX + 1],
@@ -102,7 +126,7 @@ static enum status send_request(struct answer *ret_answer,
                                 struct error_line *error)
 {
     struct question question = {server, event_base_new(), error, ret_answer, ret_rollup};
-    struct client_access access = {0};
+    const struct client_access *access = NULL;
     struct tezos_call call = {0};
     struct tezos_client client = {
         .base = question.base,
@@ -117,16 +141,13 @@ static enum status send_request(struct answer *ret_answer,
     request.done = on_done;
     request.context = &question;
     enum status status = url_read_flag(&client.url, server->flag, server->url, error);
-    if (status == OK)
-        status = client_access_load(&access, client.url.is_https, server->tls_ca, "--token-file",
-                                    server->token_file, error);
-    client.tls = client.url.is_https ? access.roots : NULL;
-    client.token = access.token;
+    if (status == OK) status = load_access(&access, server, client.url.is_https, error);
     if (status == OK) {
+        client.tls = client.url.is_https ? access->roots : NULL;
+        client.token = access->token;
         tezos_call_start(&call, &client, &request);
         event_base_dispatch(question.base);
     }
-    client_access_clear(&access);
     event_base_free(question.base);
     return status == OK ? OK : ERR_CONFIG;
 }

@@ -1,18 +1,15 @@
 #include <curl/curl.h>
 #include <event2/buffer.h>
 #include <event2/event.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/queue.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
+#include "common/http/connections.h"
 #include "common/http/http.h"
 #include "common/http/trust_store.h"
 
-#define IDLE_MAX         8u
 #define IDLE_SECONDS_MAX 20L /* our servers close a connection after 30 s of silence */
 
 /* A wrong header or clock must not keep a client away until it is restarted. */
@@ -22,30 +19,34 @@
 #define SHARED_CALLS_MAX 256u
 
 struct shared_multi {
-    SLIST_ENTRY(shared_multi) link;
-    CURLM *multi;
+    STAILQ_ENTRY(shared_multi) link;
+    struct connections *connections;
     struct event *turn;
+    struct event *expiry; /* of its connections, while it has no call */
     uint32_t calls;
 };
 
 struct http_group {
     struct event_base *base;
     int descriptor_min;
-    SLIST_HEAD(, shared_multi) multis;
+    STAILQ_HEAD(, shared_multi) multis;
 };
 
 struct http_call {
     struct http_call_options options; /* after the start: limits and callbacks only */
     CURL *easy;
-    struct shared_multi *shared; /* in a group, where it replaces the next two; else NULL */
-    CURLM *multi; /* of this call alone, so that others may begin and end inside its callbacks */
-    struct event *turn; /* at the time when libcurl wants one */
+    struct shared_multi *shared; /* in a group; else NULL */
+
+    /* Outside a group they are this call's alone, so that others may begin and end inside its callbacks. NULL after its end. */
+    struct connections *connections;
+    struct event *turn; /* at the time when libcurl wants one; NULL in a group */
     struct evbuffer *body;
     struct curl_slist *headers;
     struct curl_slist *connect_to;
     bool busy;      /* inside on_chunk or on_done */
     bool cancelled; /* while busy: freed when they have returned */
-    bool shares_connection;
+    bool is_post;
+    bool has_begun;   /* to send that POST */
     bool is_paused;   /* by the caller */
     bool holds_chunk; /* libcurl does, because of that */
     char failure[CURL_ERROR_SIZE];
@@ -57,98 +58,23 @@ static bool uses_tls(const struct http_call_options *options)
     return options->tls != NULL || options->url.is_https;
 }
 
-/* The multi handles of answered calls, oldest first. Each holds its connection, for a later call on any thread. */
-static struct {
-    pthread_mutex_t lock;
-    pid_t owner;
-    size_t count;
-    struct {
-        struct url url;
-        CURLM *multi;
-    } items[IDLE_MAX];
-} idle = {.lock = PTHREAD_MUTEX_INITIALIZER};
-
-/* libcurl repeats a request when a reused connection breaks. A POST must not be repeated, so it gets a new one. So does a
- * stream of events, which would not give its connection back. */
-static bool shares_connection(const struct http_call_options *options)
-{
-    return strcmp(options->method, "GET") == 0 && options->on_open == NULL;
-}
-
-/* A forked process forgets its parent's connections, or the two would read each other's replies. It does not clean them up,
- * because that would end the parent's TLS sessions. */
-static void idle_lock(void)
-{
-    const pid_t self = getpid();
-
-    CHECK(pthread_mutex_lock(&idle.lock) == 0);
-    if (idle.owner != self) idle.count = 0;
-    idle.owner = self;
-}
-
-static CURLM *idle_remove(size_t at)
-{
-    CURLM *multi = idle.items[at].multi;
-
-    idle.count--;
-    memmove(idle.items + at, idle.items + at + 1, (idle.count - at) * sizeof idle.items[0]);
-    return multi;
-}
-
-/* In recent releases of libcurl, the handle owns the threads that look up names. Its cleanup would
- * block the loop until the resolver answers. Older releases ignore the option. */
-static CURLM *multi_new(void)
-{
-    enum { OPTION_QUICK_EXIT = CURLOPTTYPE_LONG + 21 }; /* CURLMOPT_QUICK_EXIT */
-    CURLM *multi = curl_multi_init();
-
-    if (multi != NULL) (void)curl_multi_setopt(multi, (CURLMoption)OPTION_QUICK_EXIT, 1L);
-    return multi;
-}
-
-/* libcurl itself checks that the connection has the call's TLS settings. */
-static CURLM *idle_take_or_new(const struct url *url)
-{
-    CURLM *multi = NULL;
-
-    idle_lock();
-    for (size_t i = idle.count; i > 0 && multi == NULL; i--) {
-        const struct url *kept = &idle.items[i - 1].url;
-        if (kept->port == url->port && strcmp(kept->host, url->host) == 0)
-            multi = idle_remove(i - 1);
-    }
-    CHECK(pthread_mutex_unlock(&idle.lock) == 0);
-    return multi != NULL ? multi : multi_new();
-}
-
-static void idle_keep(const struct url *url, CURLM *multi)
-{
-    curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, NULL);
-    idle_lock();
-    CURLM *oldest = idle.count == IDLE_MAX ? idle_remove(0) : NULL;
-    idle.items[idle.count].url = *url;
-    idle.items[idle.count++].multi = multi;
-    CHECK(pthread_mutex_unlock(&idle.lock) == 0);
-    if (oldest != NULL) curl_multi_cleanup(oldest);
-}
-
 static void end_transfer(struct http_call *call, bool is_answered)
 {
-    curl_multi_remove_handle(call->multi,
-                             call->easy); /* on_socket frees the events of its sockets */
+    /* on_socket frees the events of its sockets */
+    curl_multi_remove_handle(call->connections->multi, call->easy);
     curl_easy_cleanup(call->easy);
-    if (call->shared != NULL)
-        call->shared->calls--;
-    else if (is_answered && call->shares_connection)
-        idle_keep(&call->options.url, call->multi);
-    else
-        curl_multi_cleanup(call->multi);
-    call->multi = NULL;
+    if (call->shared == NULL && is_answered)
+        connections_keep(call->connections, &call->options.url);
+    else if (call->shared == NULL)
+        connections_free(call->connections);
+    else if (--call->shared->calls == 0)
+        event_add(call->shared->expiry, &(struct timeval){.tv_sec = IDLE_SECONDS_MAX});
+    call->connections = NULL;
 }
 
 static void call_free(struct http_call *call)
 {
-    if (call->multi != NULL) end_transfer(call, false);
+    if (call->connections != NULL) end_transfer(call, false);
     if (call->turn != NULL) event_free(call->turn);
     evbuffer_free(call->body);
     curl_slist_free_all(call->headers);
@@ -178,9 +104,10 @@ static void finish(struct http_call *call, CURLcode result)
     if (result != CURLE_OK) {
         response.failure = call->failure;
         curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent);
-        response.is_unsent = sent == 0;
+        response.is_unsent = sent == 0 && !call->has_begun;
         if (call->failure[0] == 0) response.failure = curl_easy_strerror(result);
         if (result == CURLE_WRITE_ERROR) response.failure = "the reply is too large";
+        if (result == CURLE_ABORTED_BY_CALLBACK) response.failure = "hangs up without a reply";
         if (result == CURLE_OPERATION_TIMEDOUT) response.failure = "no reply in time";
         if (result == CURLE_GOT_NOTHING && !uses_tls(&call->options))
             response.failure = "hangs up on plain HTTP: does it speak TLS?";
@@ -200,6 +127,7 @@ static void finish(struct http_call *call, CURLcode result)
 static void on_turn(evutil_socket_t fd, short what, void *context)
 {
     struct http_call *call = context;
+    CURLM *multi = call->connections->multi;
     int left;
     long ms;
 
@@ -212,10 +140,10 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
         call_free(call);
         return;
     }
-    curl_multi_socket_action(call->multi, fd, 0, &left);
-    curl_multi_timeout(call->multi, &ms);
+    curl_multi_socket_action(multi, fd, 0, &left);
+    curl_multi_timeout(multi, &ms);
     if (ms >= 0) event_add(call->turn, &(struct timeval){ms / 1000, ms % 1000 * 1000});
-    const CURLMsg *end = curl_multi_info_read(call->multi, &left);
+    const CURLMsg *end = curl_multi_info_read(multi, &left);
     if (end != NULL) finish(call, end->data.result);
 }
 
@@ -239,7 +167,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *context, void
     const struct http_call *call = context;
 
     (void)easy;
-    return watch_socket(call->multi, call->turn, fd, what, event);
+    return watch_socket(call->connections->multi, call->turn, fd, what, event);
 }
 
 /* ---- groups ---------------------------------------------------------------------------------- */
@@ -247,19 +175,20 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *context, void
 static void on_shared_turn(evutil_socket_t fd, short what, void *context)
 {
     const struct shared_multi *shared = context;
+    CURLM *multi = shared->connections->multi;
     const CURLMsg *end;
     int left;
     long ms;
 
     (void)what;
-    curl_multi_socket_action(shared->multi, fd, 0, &left);
-    while ((end = curl_multi_info_read(shared->multi, &left)) != NULL) {
+    curl_multi_socket_action(multi, fd, 0, &left);
+    while ((end = curl_multi_info_read(multi, &left)) != NULL) {
         char *call;
 
         curl_easy_getinfo(end->easy_handle, CURLINFO_PRIVATE, &call);
         finish((void *)call, end->data.result);
     }
-    curl_multi_timeout(shared->multi, &ms);
+    curl_multi_timeout(multi, &ms);
     if (ms >= 0) event_add(shared->turn, &(struct timeval){ms / 1000, ms % 1000 * 1000});
 }
 
@@ -268,34 +197,39 @@ static int on_shared_socket(CURL *easy, curl_socket_t fd, int what, void *contex
     const struct shared_multi *shared = context;
 
     (void)easy;
-    return watch_socket(shared->multi, shared->turn, fd, what, event);
+    return watch_socket(shared->connections->multi, shared->turn, fd, what, event);
 }
 
-static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+static void on_expiry(evutil_socket_t fd, short what, void *context)
 {
-    const struct http_group *group = context;
+    struct shared_multi *shared = context;
 
-    (void)purpose;
-    return waiting_move_descriptor(
-        socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol),
-        group->descriptor_min);
+    (void)fd;
+    (void)what;
+    event_del(shared->turn);
+    connections_free(shared->connections);
+    shared->connections = NULL;
 }
 
+/* The first with room, so that the group has no more connections than it has had calls at once. */
 static struct shared_multi *multi_with_room(struct http_group *group)
 {
-    struct shared_multi *shared = SLIST_FIRST(&group->multis);
+    struct shared_multi *shared = STAILQ_FIRST(&group->multis);
 
     while (shared != NULL && shared->calls == SHARED_CALLS_MAX)
-        shared = SLIST_NEXT(shared, link);
-    if (shared != NULL) return shared;
-    CHECK((shared = calloc(1, sizeof *shared)) != NULL);
-    shared->multi = multi_new();
-    shared->turn = event_new(group->base, -1, 0, on_shared_turn, shared);
-    CHECK(shared->multi != NULL && shared->turn != NULL);
-    curl_multi_setopt(shared->multi, CURLMOPT_SOCKETFUNCTION, on_shared_socket);
-    curl_multi_setopt(shared->multi, CURLMOPT_SOCKETDATA, shared);
-    curl_multi_setopt(shared->multi, CURLMOPT_MAXCONNECTS, (long)IDLE_MAX);
-    SLIST_INSERT_HEAD(&group->multis, shared, link);
+        shared = STAILQ_NEXT(shared, link);
+    if (shared == NULL) {
+        CHECK((shared = calloc(1, sizeof *shared)) != NULL);
+        shared->turn = event_new(group->base, -1, 0, on_shared_turn, shared);
+        shared->expiry = evtimer_new(group->base, on_expiry, shared);
+        CHECK(shared->turn != NULL && shared->expiry != NULL);
+        STAILQ_INSERT_TAIL(&group->multis, shared, link);
+    }
+    event_del(shared->expiry);
+    if (shared->connections != NULL) return shared;
+    shared->connections = connections_new(SHARED_CALLS_MAX, group->descriptor_min);
+    curl_multi_setopt(shared->connections->multi, CURLMOPT_SOCKETFUNCTION, on_shared_socket);
+    curl_multi_setopt(shared->connections->multi, CURLMOPT_SOCKETDATA, shared);
     return shared;
 }
 
@@ -305,16 +239,18 @@ struct http_group *http_group_new(struct event_base *base, int descriptor_min)
 
     CHECK(group != NULL);
     *group = (struct http_group){.base = base, .descriptor_min = descriptor_min};
+    STAILQ_INIT(&group->multis);
     return group;
 }
 
 void http_group_free(struct http_group *group)
 {
-    for (struct shared_multi *shared = SLIST_FIRST(&group->multis), *next; shared != NULL;
+    for (struct shared_multi *shared = STAILQ_FIRST(&group->multis), *next; shared != NULL;
          shared = next) {
-        next = SLIST_NEXT(shared, link);
+        next = STAILQ_NEXT(shared, link);
         CHECK(shared->calls == 0);
-        curl_multi_cleanup(shared->multi);
+        connections_free(shared->connections);
+        event_free(shared->expiry);
         event_free(shared->turn);
         free(shared);
     }
@@ -392,7 +328,7 @@ static void add_headers(struct http_call *call, const struct http_call_options *
         add_header(call, options->headers[i]);
         has_type = has_type || strncasecmp(options->headers[i], "Content-Type:", 13) == 0;
     }
-    if (strcmp(options->method, "POST") != 0) return;
+    if (!call->is_post) return;
     if (!has_type)
         add_header(call, options->is_binary ? "Content-Type: application/octet-stream"
                                             : "Content-Type: application/json");
@@ -401,15 +337,40 @@ static void add_headers(struct http_call *call, const struct http_call_options *
 
 #define SET(option, value) CHECK(curl_easy_setopt(call->easy, option, value) == CURLE_OK)
 
+/* Before each sending. libcurl sends again when a reused connection ends without a reply, but the server may have acted. */
+static int on_post(void *context, char *peer, char *own, int peer_port, int own_port)
+{
+    struct http_call *call = context;
+    const bool is_repeat = call->has_begun;
+
+    (void)peer;
+    (void)own;
+    (void)peer_port;
+    (void)own_port;
+    call->has_begun = true;
+    return is_repeat ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+static void add_transfer(struct http_call *call, struct event *turn)
+{
+    connections_attach(call->connections, call->easy);
+    if (call->is_post) {
+        SET(CURLOPT_FRESH_CONNECT, (long)connections_have_ended(call->connections));
+        SET(CURLOPT_PREREQFUNCTION, on_post);
+        SET(CURLOPT_PREREQDATA, call);
+    }
+    CHECK(curl_multi_add_handle(call->connections->multi, call->easy) == CURLM_OK);
+    event_active(turn, EV_TIMEOUT, 0);
+}
+
 static void start_alone(struct http_call *call, struct event_base *base)
 {
-    call->multi = call->shares_connection ? idle_take_or_new(&call->options.url) : multi_new();
+    call->connections = connections_take(&call->options.url);
     call->turn = event_new(base, -1, 0, on_turn, call);
-    CHECK(call->multi != NULL && call->turn != NULL);
-    curl_multi_setopt(call->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-    curl_multi_setopt(call->multi, CURLMOPT_SOCKETDATA, call);
-    CHECK(curl_multi_add_handle(call->multi, call->easy) == CURLM_OK);
-    event_active(call->turn, EV_TIMEOUT, 0);
+    CHECK(call->turn != NULL);
+    curl_multi_setopt(call->connections->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
+    curl_multi_setopt(call->connections->multi, CURLMOPT_SOCKETDATA, call);
+    add_transfer(call, call->turn);
 }
 
 static void start_in_group(struct http_call *call, struct http_group *group)
@@ -417,14 +378,9 @@ static void start_in_group(struct http_call *call, struct http_group *group)
     CHECK(call->options.on_chunk == NULL && call->options.on_open == NULL);
     call->shared = multi_with_room(group);
     call->shared->calls++;
-    call->multi = call->shared->multi;
+    call->connections = call->shared->connections;
     SET(CURLOPT_PRIVATE, call);
-    SET(CURLOPT_FRESH_CONNECT, (long)!call->shares_connection);
-    SET(CURLOPT_FORBID_REUSE, (long)!call->shares_connection);
-    SET(CURLOPT_OPENSOCKETFUNCTION, open_socket);
-    SET(CURLOPT_OPENSOCKETDATA, group);
-    CHECK(curl_multi_add_handle(call->multi, call->easy) == CURLM_OK);
-    event_active(call->shared->turn, EV_TIMEOUT, 0);
+    add_transfer(call, call->shared->turn);
 }
 
 static void set_url(struct http_call *call, const struct http_call_options *options)
@@ -451,7 +407,7 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     CHECK(call != NULL);
     call->options = *options;
     call->easy = curl_easy_init();
-    call->shares_connection = shares_connection(options);
+    call->is_post = strcmp(options->method, "POST") == 0;
     call->body = evbuffer_new();
     CHECK(call->easy != NULL && call->body != NULL);
 
@@ -477,7 +433,7 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
         SET(CURLOPT_XOAUTH2_BEARER, options->token);
     add_headers(call, options);
     SET(CURLOPT_HTTPHEADER, call->headers);
-    if (strcmp(options->method, "POST") == 0) {
+    if (call->is_post) {
         SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)options->body.len);
         SET(CURLOPT_COPYPOSTFIELDS, options->body.len == 0 ? "" : (const char *)options->body.data);
     }

@@ -407,11 +407,9 @@ static void start(struct forward *forward)
     name_client(forwarded, sizeof forwarded, forward);
     (void)snprintf(chain, sizeof chain, HTTP_CHAIN_HEADER ": %s", forward->gateway->chain);
     (void)snprintf(resumed, sizeof resumed, "Last-Event-ID: %s", event_id != NULL ? event_id : "");
-    /* A POST has a connection of its own. The side that closes it keeps its port busy, and the sequencer has only one. */
-    const char *last = strcmp(request->method, "POST") == 0 ? "Connection: close" : NULL;
     const char *const headers[] = {forwarded, chain,
-                                   has_events ? "Accept: text/event-stream" : last,
-                                   has_events && event_id != NULL ? resumed : NULL, NULL};
+                                   has_events ? "Accept: text/event-stream" : NULL,
+                                   event_id != NULL ? resumed : NULL, NULL};
     const struct http_call_options call = {
         .group = is_stream ? NULL : gateway->calls,
         .url = *parts->sequencer,

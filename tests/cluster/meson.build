@@ -151,6 +151,7 @@ cluster_tests = {
   'cluster_strangers': ['node/strangers.py', 'ci', 800],
 
   'cluster_answers': ['observer/answers.py', 'ci', 600, wallets_built['payments']],
+  'cluster_connections': ['observer/connections.py', 'ci', 400, wallets_built['payments']],
   'cluster_full_disk': ['observer/full_disk.py', 'full', 900],
   'cluster_gateway': ['observer/gateway.py', 'ci sanitize', 400],
   'cluster_resends': ['observer/resends.py', 'ci waits', 600, libdsn_probe],

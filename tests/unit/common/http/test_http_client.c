@@ -36,7 +36,7 @@ static void run_until(const bool *done)
 static struct {
     struct evconnlistener *listener;
     uint16_t port;
-    unsigned connections;
+    unsigned connections, requests;
     const char *reply; /* to every request; NULL: none */
     bool stays;        /* after the reply */
     struct bufferevent *bev;
@@ -71,6 +71,7 @@ static void on_request(struct bufferevent *bev, void *context)
     size_t expected = length == NULL || length > body ? 0 : strtoul(length + 16, NULL, 10);
     if (server.len < (size_t)(body + 4 - server.request) + expected) return;
     server.asked = true;
+    server.requests++;
     if (server.reply == NULL) return;
     evbuffer_add(bufferevent_get_output(bev), server.reply, strlen(server.reply));
     if (server.reply[0] == '\0') close_connection(); /* on_written waits for something */
@@ -163,6 +164,7 @@ struct result {
     char body[400000];
     size_t len;
     int chunks;
+    bool is_unsent;
     struct http_backoff backoff; /* as if the answer came at time 0 */
     bool cancels;                /* from inside the next callback */
 };
@@ -176,6 +178,7 @@ static void on_done(void *context, const struct http_response *response)
     assert_true((response->failure != NULL) == (response->code == 0));
     to->done = true;
     to->code = response->code;
+    to->is_unsent = response->is_unsent;
     http_backoff_note(&to->backoff, response, 0);
     if (response->body.len > 0) memcpy(to->body + to->len, response->body.data, response->body.len);
     to->len += response->body.len;
@@ -305,27 +308,71 @@ static void a_call_that_cannot_succeed_says_why(void **state)
     assert_non_null(strstr(call(&options)->failure, "connect to server"));
 }
 
-static void only_gets_reuse_a_connection(void **state)
+#define KEPT_REPLY "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
+
+static const struct result *post(struct http_group *group)
+{
+    struct http_call_options options = options_of(&result);
+
+    options.method = "POST";
+    options.group = group;
+    server.len = 0;
+    return call(&options);
+}
+
+static void on_open(void *context)
+{
+    (void)context;
+}
+
+static void calls_reuse_a_connection(void **state)
 {
     (void)state;
-    const char *reply = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
-
     server.stays = true;
     for (int i = 0; i < 3; i++)
-        assert_string_equal(ask(reply)->body, "ok");
+        assert_string_equal(ask(KEPT_REPLY)->body, "ok");
     struct http_call_options options = options_of(&result);
     options.on_chunk = on_chunk;
+    options.on_open = on_open;
     assert_int_equal(call(&options)->code, 200);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(post(NULL)->code, 200);
     assert_int_equal(server.connections, 1);
 
-    options = options_of(&result);
-    options.method = "POST";
-    assert_int_equal(call(&options)->code, 200);
+    struct http_group *group = http_group_new(base, 0);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(post(group)->code, 200);
     assert_int_equal(server.connections, 2);
+    http_group_free(group);
 
     /* The server has closed the first connection meanwhile. */
-    assert_string_equal(ask(reply)->body, "ok");
+    assert_string_equal(ask(KEPT_REPLY)->body, "ok");
     assert_int_equal(server.connections, 3);
+}
+
+static void a_post_is_sent_once(void **state)
+{
+    (void)state;
+    struct http_group *const groups[] = {NULL, http_group_new(base, 0)};
+
+    server.stays = true;
+    for (size_t i = 0; i < 2; i++) {
+        server.reply = KEPT_REPLY;
+        assert_int_equal(post(groups[i])->code, 200);
+
+        const unsigned requests = server.requests;
+        server.reply = ""; /* it reads the request, and hangs up */
+        assert_string_equal(post(groups[i])->failure, "hangs up without a reply");
+        assert_false(result.is_unsent);
+        assert_int_equal(server.requests, requests + 1);
+
+        server.reply = KEPT_REPLY;
+        assert_int_equal(post(groups[i])->code, 200);
+        close_connection();
+        event_base_loop(base, EVLOOP_NONBLOCK);
+        assert_int_equal(post(groups[i])->code, 200);
+    }
+    http_group_free(groups[1]);
 }
 
 /* Two processes on one connection would read each other's replies. */
@@ -532,7 +579,8 @@ int main(void)
         CLIENT_TEST(a_reply_comes_whole),
         CLIENT_TEST(a_call_that_cannot_succeed_says_why),
         CLIENT_TEST(the_path_and_scheme_of_a_url_apply_to_each_call),
-        CLIENT_TEST(only_gets_reuse_a_connection),
+        CLIENT_TEST(calls_reuse_a_connection),
+        CLIENT_TEST(a_post_is_sent_once),
         CLIENT_TEST(a_forked_process_opens_its_own_connection),
         CLIENT_TEST(no_proxy_is_asked),
         CLIENT_TEST(a_call_can_be_cancelled_at_any_time),

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""An observer with TLS on both sides keeps its connections to the sequencer, and notices when that has closed them.
+
+With --measure N it makes N requests of each kind, also over plain HTTP, and prints the CPU time of one."""
+
+import argparse
+import contextlib
+import http.client
+import pathlib
+import ssl
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.harness import Cluster, Process, check, free_port_base, main, step, until
+from tests.lib.web import send
+
+Request = tuple[str, bytes | None]
+
+
+class Pair:
+    """A sequencer and its observer."""
+
+    def __init__(self, cluster: Cluster, scheme: str) -> None:
+        self.cluster, self.scheme, self.base = cluster, scheme, free_port_base(4)
+        certificate, key = cluster.directory / "server.pem", cluster.directory / "server.key"
+        self.trust = ["--tls-ca", certificate] if scheme == "https" else []
+        self.tls = ssl.create_default_context(cafile=certificate)
+        self.flags = ["--committee", cluster.committee]
+        self.flags += ["--tls-certificate", certificate, "--tls-key", key] if self.trust else []
+        self.sequencer_url = f"{scheme}://127.0.0.1:{self.base + 2}"
+        self.start_sequencer()
+        self.observer = cluster.spawn(
+            [cluster.build / "observer/dsn-observer", *self.flags, *self.trust, "--http-port", self.base,
+             "--export-listen", f"127.0.0.1:{self.base + 1}", "--data-dir", cluster.directory / f"observer-{scheme}",
+             "--sequencer-url", self.sequencer_url], f"observer-{scheme}")
+        until(lambda: send(f"{scheme}://127.0.0.1:{self.base}/v1/rollup", tls=self.tls).status == 200, 60,
+              self.observer.tail)
+
+    def start_sequencer(self) -> None:
+        cluster = self.cluster
+        self.sequencer: Process = cluster.spawn(
+            [cluster.build / "sequencer/dsn-sequencer", *self.flags, "--rpc-port", self.base + 2, "--mock-rollup",
+             "--mock-rollup-port", self.base + 3, "--block-time", "500ms",
+             "--data-dir", cluster.directory / "sequencer",
+             "--kernel", cluster.build / "tests/kernel/wallets/payments.wasm"], f"sequencer-{self.scheme}")
+        until(lambda: send(self.sequencer_url + "/v1/rollup", tls=self.tls).status == 200, 120, self.sequencer.tail)
+
+    def requests(self) -> list[Request]:
+        call = bytes.fromhex(self.cluster.run(
+            self.cluster.tool("dsn"), "call", "--sequencer-url", self.sequencer_url, *self.trust, "--sign-only",
+            "--sign-key", self.cluster.directory / "key", "--action",
+            "pay 1 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx").stdout)
+        return [("/v1/transactions", call), ("/v1/dry-run", call), ("/v1/state?path=/index", None),
+                ("/v1/outcomes?limit=1", None), ("/v1/tables/balance", None)]
+
+    def ask(self, request: Request, count: int) -> None:
+        connection = (http.client.HTTPSConnection("127.0.0.1", self.base, context=self.tls) if self.trust else
+                      http.client.HTTPConnection("127.0.0.1", self.base))
+        with contextlib.closing(connection):
+            for _ in range(count):
+                connection.request("POST" if request[1] else "GET", *request)
+                answer = connection.getresponse()
+                body = answer.read()
+                refusal = request[0] == "/v1/transactions"  # by the sequencer's check, because the key has no funds
+                check(answer.status == (422 if refusal else 200), f"{request[0]}: {answer.status} {body!r}")
+
+    def peers(self) -> set[str]:
+        """Of the sequencer, also of connections that ended in the last minute."""
+        own = f"0100007F:{self.base + 2:04X}"
+        ends = [set(line.split()[1:3]) for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
+        return {end for pair in ends if own in pair for end in pair}
+
+
+def keeps_connections(pair: Pair) -> None:
+    requests = pair.requests()
+    for request in requests:
+        before = pair.peers()
+        pair.ask(request, 40)
+        check(len(new := pair.peers() - before) < 10, f"{request[0]}: {len(new)} new connections")
+    step("requests of each kind use the connections of earlier ones")
+
+    pair.sequencer.child.terminate()
+    pair.sequencer.wait(60)
+    pair.start_sequencer()
+    pair.ask(requests[1], 1)
+    step("the first POST after the sequencer's restart does not go into a closed connection")
+
+
+def measure(pair: Pair, count: int) -> None:
+    clocks = [~process.child.pid << 3 | 2 for process in (pair.observer, pair.sequencer)]  # as clock_getcpuclockid(3)
+    for request in pair.requests():
+        pair.ask(request, 20)
+        before = [time.clock_gettime(clock) for clock in clocks]
+        pair.ask(request, count)
+        observer, sequencer = (1e6 * (time.clock_gettime(clock) - then) / count
+                               for clock, then in zip(clocks, before, strict=True))
+        print(f"{pair.scheme:5} {request[0]:22} observer {observer:5.0f} us, sequencer {sequencer:5.0f} us")
+    for process in pair.observer, pair.sequencer:
+        process.kill()
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    clusters.append(cluster := Cluster(directory, args.build, 1))
+    cluster.make_committee()
+    cluster.start_all("--init")
+    cluster.run(cluster.tool("dsn"), "keygen", "--output", directory / "key")
+    cluster.run(cluster.build / "tests/lib/make_certificate", directory / "server.pem", directory / "server.key",
+                "IP:127.0.0.1")
+    (directory / "server.key").chmod(0o600)
+    if not args.measure:
+        keeps_connections(Pair(cluster, "https"))
+    for scheme in ("http", "https") if args.measure else ():
+        measure(Pair(cluster, scheme), args.measure)
+
+
+if __name__ == "__main__":
+    main(__doc__, test, lambda parser: parser.add_argument("--measure", type=int, default=0))
