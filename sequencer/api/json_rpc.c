@@ -8,6 +8,7 @@
 #include "common/http/http.h"
 #include "common/json_hex.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/api/long_ids.h"
 #include "sequencer/api/submissions.h"
 
 /* Reads under way at once; each holds a stream of pre-blocks. */
@@ -50,6 +51,7 @@ struct exchange {
     uint64_t bytes; /* that its reads have got */
     bool batch;
     bool has_appended;
+    bool has_long_ids;
     uint64_t *refusals; /* of json_rpc_handle */
 };
 
@@ -77,13 +79,17 @@ struct read {
 static void exchange_end(struct exchange *exchange)
 {
     size_t count = json_array_size(exchange->answers);
+    json_t *reply = exchange->batch ? exchange->answers : json_array_get(exchange->answers, 0);
 
     if (count == 0) {
         http_reply(exchange->request, 204, "application/json", "");
-    } else if (exchange->batch) {
-        http_reply_json(exchange->request, 200, json_incref(exchange->answers));
+    } else if (exchange->has_long_ids) {
+        char *text = long_ids_dump(reply);
+
+        http_reply(exchange->request, 200, "application/json", text);
+        free(text);
     } else {
-        http_reply_json(exchange->request, 200, json_incref(json_array_get(exchange->answers, 0)));
+        http_reply_json(exchange->request, 200, json_incref(reply));
     }
     json_decref(exchange->answers);
     free(exchange);
@@ -447,12 +453,17 @@ void json_rpc_handle(struct json_rpc *rpc, struct http_request *request, uint64_
 {
     struct error_line syntax;
     json_t *json = text_json_parse(request->body, JSON_DECODE_ANY, "not JSON: body", &syntax);
+    const bool has_long_ids =
+        json == NULL && (json = long_ids_parse(request->body, &syntax)) != NULL;
     struct exchange *exchange = calloc(1, sizeof *exchange);
     size_t count = json_is_array(json) ? json_array_size(json) : 1;
 
     CHECK(exchange != NULL);
-    *exchange = (struct exchange){
-        .request = request, .answers = json_array(), .left = 1, .refusals = refusals};
+    *exchange = (struct exchange){.request = request,
+                                  .answers = json_array(),
+                                  .left = 1,
+                                  .has_long_ids = has_long_ids,
+                                  .refusals = refusals};
     if (json == NULL || count == 0 || count > JSON_RPC_BATCH_MAX) {
         struct call *call = calloc(1, sizeof *call);
         CHECK(call != NULL);

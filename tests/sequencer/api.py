@@ -82,6 +82,12 @@ def json_rpc(world):
     good = {"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]}
     check(error(b"{") == (-32700, None), "not JSON")
     check(error(b"\xef\xbb\xbf7") == (-32600, None), "a byte order mark")
+    for number in 2**63 - 1, 2**63, -2**63 - 1, 10**40, str(2**63):
+        check(error(dict(good, id=number, params=[2**64, 2**64])) == (-32602, number), f"the id {number}")
+    batch = [{"jsonrpc": "2.0", "method": "sequencer_info", "id": each} for each in (2**64 - 1, f'\\"{2**64}', 1e30)]
+    check([answer["id"] for answer in json.loads(world.ask("/", batch)[1]) if "result" in answer] ==
+          [each["id"] for each in batch], "long ids in a batch")
+    check(error(b'{"id": 18446744073709551615,') == (-32700, None), "a long id before a fault")
     check(error([]) == (-32600, None), "empty batch")
     check(error(7) == (-32600, None), "a number")
     check(error(dict(good, jsonrpc="1.0")) == (-32600, 1), "another version")
