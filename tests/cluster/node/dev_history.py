@@ -143,6 +143,28 @@ def clients_follow(author: Author) -> None:
     step("the clients sign with the new time, and wait for no deleted outcome")
 
 
+def ids_and_cursors(author: Author) -> None:
+    signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
+
+    def client() -> dsn.Rollup:
+        return dsn.Rollup(author.url, store=author.directory / "calls.db")
+
+    def balance_after_paying() -> int:
+        check(client().call(signer, action, id="order-1", wait=WAIT).ok, "the payment")
+        status = client().resume_call("order-1", final=True, wait=WAIT)
+        check(status and status.status == "applied", f"{status}")
+        return int(client().table("balance").get(OTHER).value["balance"])
+
+    kept, paid = client().call(signer, action).preblock, balance_after_paying()
+    check(balance_after_paying() == paid, "the same id pays once")
+    page = client().table("balance").page(limit=1)
+    author.run(f"dsn rewind {kept}")
+    says_changed(client().table("balance").page(cursor=cursor) for cursor in [page.cursor])
+    says_changed(client().events(after=index, history=page.history) for index in [page.preblock])
+    check(balance_after_paying() == paid, "a payment that was undone is made again")
+    step("a rewind leaves no false payment, and ends a table's cursor")
+
+
 def says_changed(preblocks: Iterator[object]) -> None:
     try:
         check(False, f"it goes on with {next(preblocks)}")
@@ -276,7 +298,7 @@ def wrapped(author: Author) -> None:
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
     for part in (funds_and_outcomes, reloads, advances_and_rewinds, returns_to_an_advance, clients_follow,
-                 followers_stop, repeats_an_upgrade):
+                 ids_and_cursors, followers_stop, repeats_an_upgrade):
         part(author)
     (directory / "guest").mkdir()
     wrapped(Author(args.build, directory / "guest", started))
