@@ -46,6 +46,7 @@ nav:
       - docs/concepts.md
       - docs/security.md
       - docs/performance.md
+      - docs/performance-clients.md
       - docs/glossary.md
   - Bring an existing kernel:
       - docs/build/wrap.md
