@@ -15,6 +15,13 @@ set -euo pipefail
 self=$(readlink -f "$0")
 here=$(dirname "$self")
 caller=$PWD
+
+# A path as it was meant: no shell expands ~/ in a file or after make's =, and $(cat FILE) keeps a CR.
+meant() {
+    local path=${1%$'\r'}
+    if [[ $path == \~ || $path == \~/* ]]; then echo "$HOME${path:1}"; else echo "$path"; fi
+}
+ENV_FILE=$(meant "${ENV_FILE:-}")
 if [ -d "$here/operator" ]; then
     cd "$here/.."
     context=docker/operator contracts=rollup-kernel/contracts programs=$PWD/build/release/cli
@@ -120,9 +127,10 @@ settings=()
 read_settings
 [ ${#settings[@]} -gt 0 ] || refuse ": holds no setting"
 arguments=(run --rm --init -v dsn-operator:/operator)
-kernel=${KERNEL:-$(setting KERNEL "$kernel")}
+kernel=$(meant "${KERNEL:-$(setting KERNEL "$kernel")}")
 files=("$contracts/bridge_v4.tz")
-preimages=${PREIMAGES:-$(setting PREIMAGES "")}
+preimages=$(meant "${PREIMAGES:-$(setting PREIMAGES "")}")
+[[ $kernel != \$* ]] || fail "KERNEL: variables are not expanded here; write the value"
 if [ -f "$kernel" ]; then
     arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
     pages=("$(dirname "$kernel")"/00*) # of an installer
@@ -168,6 +176,7 @@ done
 "$engine" "${build[@]}" -t dsn-operator "$context" >/dev/null </dev/null ||
     fail "the container was not built; it needs octez-smart-rollup-node in ROLLUP_NODE_IMAGE, and in OCTEZ_IMAGE a /usr/local/bin/octez-client that runs there" 1
 cd "$caller"
+[ $# -lt 2 ] || set -- "$1" "$(meant "$2")" "${@:3}"
 case "$1 ${2:--}" in
 export_*" -"* | import_*" -"* | import_snapshot" http"*://*) ;;
 export_*)

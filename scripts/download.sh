@@ -17,6 +17,7 @@ $(awk -v name="$1" '$1 == name' "$here/downloads.txt")
 END
 [ -n "$name" ] || fail "$1: expected a name of $here/downloads.txt" 2
 cache=${DSN_CACHE:-${HOME:-$here/../build}/.cache/dsn}
+case $cache in \~/*) cache=$HOME${cache#\~} ;; esac
 file=$cache/${pin##*/}
 [ "$source" != conda ] || file=$cache/$name-${pin#*=}/$name
 mkdir -p "${file%/*}"

@@ -10,6 +10,7 @@ if [ $# -lt 2 ] || [[ $2 != /* ]]; then
 fi
 build=$1 prefix=$2
 target=${DESTDIR:-}$prefix
+[[ $target != \~/* ]] || target=$HOME${target:1} # make does not expand it
 environment=$(cat "$build/conda-environment" 2>/dev/null) || true
 PATH=${environment:+$environment/bin:}$PATH
 umask 022

@@ -9,6 +9,7 @@
 
 #include "common/config/completion.h"
 #include "common/config/descriptors.h"
+#include "common/config/pasted.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
 #include "common/dev_clock.h"
@@ -89,6 +90,17 @@ static enum status refuse(struct loader *loader,
                           *cause == '\0' ? "" : "; ", cause);
 }
 
+static enum status clean(struct loader *loader,
+                         const char *where,
+                         const struct config_field *field,
+                         void *values)
+{
+    const char *problem = config_clean(loader->program, field, values);
+
+    return problem == NULL ? OK
+                           : error_line_set(loader->error, ERR_CONFIG, "%s: %s", where, problem);
+}
+
 /* The first item of a list in a layer replaces what lower layers said. */
 static void begin_value(struct loader *loader, const struct config_field *field, void *values)
 {
@@ -140,6 +152,7 @@ static enum status load_environment(struct loader *loader)
         begin_value(loader, field, values);
         if (!config_set_text(field, values, text))
             return refuse(loader, name, field, config_cause(field, text));
+        if (clean(loader, name, field, values) != OK) return ERR_CONFIG;
     }
     return OK;
 }
@@ -197,8 +210,11 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         begin_value(loader, field, values);
         snprintf(where, sizeof where / 2, "%s: %s", path, key);
         expand_folder(json, path);
+        for (size_t i = 0; i < json_array_size(json); i++)
+            expand_folder(json_array_get(json, i), path);
         if (!config_set_json(field, values, json))
             return refuse(loader, where, field, config_json_cause(field, json));
+        if (clean(loader, where, field, values) != OK) return ERR_CONFIG;
     }
     return OK;
 }
@@ -313,7 +329,7 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     if (!config_set_text(field, values, value))
         return refuse(loader, where, field, config_cause(field, value));
     note_flag(loader, field, value);
-    return OK;
+    return clean(loader, where, field, values);
 }
 
 static enum status load_command_line(struct loader *loader, int argc, char *const *argv)
@@ -418,10 +434,30 @@ static void check_table(const struct config_program *program)
     }
 }
 
+/* Any of them may be a path, but for a table's key. The copies of those that change last until the next call. */
+static enum status clean_arguments(struct loader *loader)
+{
+    static char *copies[CONFIG_LIST_MAX];
+    struct config_arguments *arguments = &loader->arguments;
+
+    for (size_t i = 0; i < arguments->count; i++) {
+        const bool is_key = i == 1 && strcmp(loader->program->name, "dsn table") == 0;
+
+        free(copies[i]);
+        CHECK((copies[i] = strdup(arguments->items[i])) != NULL);
+        const char *problem = pasted_clean(&copies[i], is_key ? PASTED_LINE : PASTED_PATH);
+        if (problem != NULL)
+            return error_line_set(loader->error, ERR_CONFIG, "argument %zu: %s", i + 1, problem);
+        if (strcmp(copies[i], arguments->items[i]) != 0) arguments->items[i] = copies[i];
+    }
+    return OK;
+}
+
 static enum status load(struct loader *loader, int argc, char *const *argv)
 {
     check_table(loader->program);
     enum status status = load_layers(loader, argc, argv);
+    if (status == OK) status = clean_arguments(loader);
     free(loader->common.config);
     if (status != OK) config_free(loader->values, loader->program);
     return status;

@@ -26,7 +26,7 @@ static const struct help_group {
 };
 
 /* What a text or a list stands for, by the first row with a matching pattern. Without one it is TEXT. Completion offers files
- * for FILE, and directories for DIR. */
+ * for FILE, and directories for DIR. The name also decides how a value is read: config_clean. */
 static const struct help_value {
     const char *name;
     const char *patterns[HELP_PATTERNS_MAX];
@@ -52,7 +52,9 @@ static const struct help_value {
      .patterns = {"rollup", "rollup_address", "bridge", "contract", "bonds", "owner",
                   "governance"}},
     {.name = "ACCOUNT", .patterns = {"source", "publishers", "fee_accounts"}},
-    {.name = "HEX", .patterns = {"parameters", "signed", "status", "test_censor"}},
+    {.name = "HEX", .patterns = {"parameters", "signed", "status", "test_censor", "from_digest"}},
+    {.name = "LIST",
+     .patterns = {"admit", "lane_windows", "link_delay", "may_return", "open_ports", "quotas"}},
     {.name = "PATH", .patterns = {"prefix", "bridge_log", "kernel_state"}},
     {.name = "KEY", .patterns = {"key_prefix", "low", "high"}},
     {.name = "AMOUNT", .patterns = {"tez", "max_fee"}},

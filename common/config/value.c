@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/config/pasted.h"
 #include "common/config/quantity.h"
 
 static const char blanks[] = " \t\r\n";
@@ -81,22 +82,13 @@ static char *copy_text(const char *text, size_t len)
     return copy;
 }
 
-static char *copy_trimmed(const char *text, size_t len)
-{
-    for (; len > 0 && strchr(blanks, *text) != NULL; len--)
-        text++;
-    while (len > 0 && strchr(blanks, text[len - 1]) != NULL)
-        len--;
-    return copy_text(text, len);
-}
-
 /* Appends the parts of a comma-separated text; an empty text is an empty list. */
 static bool store_items(struct config_list *list, const char *text)
 {
     while (*text != '\0') {
         size_t len = strcspn(text, ",");
         if (strspn(text, blanks) >= len || list->count == CONFIG_LIST_MAX) return false;
-        list->items[list->count++] = copy_trimmed(text, len);
+        list->items[list->count++] = pasted_trim(text, len);
         text += len;
         if (*text == ',' && *++text == '\0') return false;
     }
@@ -166,15 +158,37 @@ bool config_set_text(const struct config_field *field, void *values, const char 
     void *at = (char *)values + field->offset;
 
     if (field->kind == CONFIG_STRING) return store_text(field, at, text);
-    char *trimmed = copy_trimmed(text, strlen(text));
+    char *trimmed = pasted_trim(text, strlen(text));
     const bool stored = store_text(field, at, trimmed);
     free(trimmed);
     return stored;
 }
 
+static enum pasted_kind pasted_kind_of(const char *value_name)
+{
+    if (strcmp(value_name, "TEXT") == 0) return PASTED_TEXT;
+    if (strcmp(value_name, "KEY") == 0) return PASTED_LINE;
+    return strcmp(value_name, "FILE") == 0 || strcmp(value_name, "DIR") == 0 ? PASTED_PATH
+                                                                             : PASTED_WORD;
+}
+
+const char *config_clean(const struct config_program *program,
+                         const struct config_field *field,
+                         void *values)
+{
+    void *at = (char *)values + field->offset;
+    const enum pasted_kind kind = pasted_kind_of(config_value_name(program, field));
+    const char *problem = field->kind == CONFIG_STRING ? pasted_clean(at, kind) : NULL;
+    struct config_list *list = at;
+
+    for (size_t i = 0; field->kind == CONFIG_LIST && problem == NULL && i < list->count; i++)
+        problem = pasted_clean(&list->items[i], kind);
+    return problem;
+}
+
 const char *config_cause(const struct config_field *field, const char *text)
 {
-    char *trimmed = copy_trimmed(text, strlen(text));
+    char *trimmed = pasted_trim(text, strlen(text));
     uint64_t number;
     const char *cause = read_quantity(&number, field->kind, trimmed);
 

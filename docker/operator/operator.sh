@@ -40,6 +40,22 @@
 #   KERNEL_INFO     output of dsn kernel info for that file; needed only if the file declares no features
 set -eu
 
+# An engine's --env-file, a Secret and $(cat FILE) keep the blanks and line ends around a value.
+blanks=$(printf ' \n\r\t')
+trim() { # TEXT, into `trimmed`
+    trimmed=${1#"${1%%[!"$blanks"]*}"}
+    trimmed=${trimmed%"${trimmed##*[!"$blanks"]}"}
+}
+for name in NETWORK NODE_URI OPERATOR_KEY BATCHING_KEYS DAL_NODE_URI FEEDER_URI SNAPSHOT RPC_ADDR RPC_PORT PUBLISHER_PORT \
+    ROLLUP_ADDRESS ALLOW_FOREIGN_BRIDGE PREIMAGES OUTBOX_CONTRACTS KERNEL OPERATOR_HOME; do
+    eval "trim \"\${$name:-}\"; $name=\$trimmed"
+done
+for argument; do
+    trim "$argument"
+    shift
+    set -- "$@" "$trimmed"
+done
+
 alias=operator
 keys=${BATCHING_KEYS:-1}
 bond_tez=10000
@@ -75,6 +91,11 @@ unencrypted:* | edsk* | spsk* | p2sk* | BLsk*)
     fail "OPERATOR_KEY: other programs could read an unencrypted key there; remove this setting, and use import_keys unless the key is imported already" 2
     ;;
 esac
+for path in "$SNAPSHOT" "$PREIMAGES" "$KERNEL" "$OPERATOR_HOME"; do
+    case $path in
+    [~\$\"\']*) fail "$path: ~, variables and quotes are not read in a setting; write the whole path" 2 ;;
+    esac
+done
 home=${OPERATOR_HOME:-/operator}/$NETWORK
 client_dir=$home/client
 node_dir=$home/rollup-node

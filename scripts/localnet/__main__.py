@@ -75,7 +75,7 @@ def run_service(network: Network, service: str, flags: list[str]) -> None:
 
 
 def local_directory() -> pathlib.Path:
-    return pathlib.Path(os.environ.get("LOCAL") or DEFAULTS["LOCAL"])
+    return pathlib.Path(os.environ.get("LOCAL") or DEFAULTS["LOCAL"]).expanduser()
 
 
 def clients() -> PidFiles:

@@ -105,8 +105,9 @@ class Layout(Nodes):
     def __init__(self, variables: Mapping[str, object]) -> None:
         self.settings = DEFAULTS | {name: str(value) for name, value in variables.items() if value != ""}
         self.settings.setdefault("OBSERVER_PORT", self.settings["PORT_BASE"])
-        super().__init__(pathlib.Path(self.settings["LOCAL"]), pathlib.Path(self.settings["BUILD"]),
-                         self.number("NODES"), self.number("PORT_BASE"), self.settings["NODE_ARGS"].split())
+        local, build = (pathlib.Path(self.settings[name]).expanduser() for name in ("LOCAL", "BUILD"))
+        super().__init__(local, build, self.number("NODES"), self.number("PORT_BASE"),
+                         self.settings["NODE_ARGS"].split())
         self.members = range(1, self.count + 1)
         self.mode = self.settings["MODE"]
         self.kernel = self.directory / "kernel.wasm"

@@ -157,6 +157,10 @@ expect 0 "rollup: sr1RYur" deploy_rollup --force
 [ ! -e "$work/home/testnet/rollup-node" ] || { echo "the old rollup's data is still in place" >&2 && failed=1; }
 ROLLUP_ADDRESS=sr1other expect 0 "run operator for sr1other" run_node
 expect 0 'send smart rollup message hex:[ "00ff" ] from messenger' send_message 00ff
+NETWORK=$'testnet\r' NODE_URI=$' http://127.0.0.1:1\n' \
+    expect 0 '127.0.0.1:1 --wait 1 send smart rollup message hex:[ "00ff" ]' send_message $'00ff\r'
+# shellcheck disable=SC2088 # as in a file
+SNAPSHOT='~/state' expect 2 "write the whole path" run_node
 expect 2 "expected one message in hex" send_message xyz
 expect 2 "odd number" send_message 00f
 expect 2 "expected one message" send_message

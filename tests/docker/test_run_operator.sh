@@ -78,6 +78,10 @@ mkdir guest
 holds grep -qx PREIMAGES=/preimages <(PREIMAGES=$work/guest operator run_node)
 holds grep -q -- "/guest:/preimages:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q "is no folder" <(PREIMAGES=$work/none operator run_node)
+# shellcheck disable=SC2088 # as in a file
+holds grep -qx PREIMAGES=/preimages <(HOME=$work PREIMAGES=$'~/guest\r' KERNEL='~/00ab' operator run_node)
+holds grep -q -- "$work/00ab:/kernel/kernel.wasm:ro " "$work/engine.record"
+holds grep -q "not expanded" <(KERNEL='$HOME/k.wasm' operator run_node)
 touch guest/installer.wasm guest/00{100..400}
 PREIMAGES=$work KERNEL=$work/guest/installer.wasm operator run_node >/dev/null
 holds grep -q -- "/guest:/kernel/pages:ro " "$work/engine.record"

@@ -9,7 +9,7 @@ unit_tests = {
   'common/wallet': [['token', 'wallet'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 120],
   'common/key_tables': [['key_tables'], [declare_dependency(link_with: common_key_tables), common_dep], 120],
-  'common/config': [['address', 'config', 'directory_label', 'key_file', 'layers', 'value'], common_dep, 30],
+  'common/config': [['address', 'config', 'directory_label', 'key_file', 'layers', 'pasted', 'value'], common_dep, 30],
   'common/membership': [['loop_load', 'member_access', 'motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
   'common/http': [['http_access', 'http_client', 'http_crowd', 'http_server', 'waiters'], [common_dep, pki_dep], 60],
