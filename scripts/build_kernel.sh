@@ -16,8 +16,8 @@
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
 # application_counter, and the real ones are inner_application_log and inner_application_counter (tests).
 #
-# With BUILT_KERNELS=DIRECTORY a kernel is copied from there if the same command has made it. The test runner passes an
-# empty directory to its two builds.
+# With BUILT_KERNELS=DIRECTORY a kernel is copied from there if the same command has made it, and applications share what
+# they can. The test runner passes an empty directory to its two builds.
 #
 # With WERROR=1 warnings are errors.
 #
@@ -99,18 +99,22 @@ cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
+shared=${BUILT_KERNELS:-$kept}
 newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/tables/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
+# shellcheck disable=SC3013 # every sh has -nt
+is_fresh() { [ "$1" -nt "$newest" ]; }
+publish() { cp "$1" "$2.$$" && mv "$2.$$" "$2"; } # other builds may be reading it
 
 built=
 if [ -n "${BUILT_KERNELS:-}" ]; then
     settings="$mode,$application,$kernel_file,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
     built=$BUILT_KERNELS/$(echo "$settings" | sha256sum | cut -c -64)
-    if [ -n "$(find "$built" -newer "$newest" 2>&-)" ]; then
+    if is_fresh "$built"; then
         cp "$built" "$output"
         exit
     fi
 fi
-keep_built() { [ -z "$built" ] || { cp "$output" "$built.$$" && mv "$built.$$" "$built"; }; }
+keep_built() { [ -z "$built" ] || publish "$output" "$built"; }
 
 resources=$(clang -print-resource-dir)
 target="--target=wasm32-unknown-unknown -mcpu=mvp -Oz -ffunction-sections -fdata-sections"
@@ -136,19 +140,22 @@ objects=
 compile() { # SOURCE OBJECT options...
     source=$1 object=$kept/$2
     shift 2
-    [ -n "$(find "$object" -newer "$newest" 2>&-)" ] || $cache clang $common "$@" -c "$source" -o "$object"
+    is_fresh "$object" || $cache clang $common "$@" -c "$source" -o "$object"
     objects="$objects $object"
 }
 compile_each() { # SOURCES options...
     list=$1
     shift
-    for each in $list; do
+    for each in $(printf '%s\n' $list | sed "h; s,^$kernel/,,; s,/,_,g; s,c$,o,; G; s,\n,:,"); do # OBJECT:SOURCE
         speed=
-        [ $each != common/tables/page.c ] || speed=-O2 # every lookup scans hundreds of entries
-        compile $each "$(echo "${each%.c}" | sed "s,^$kernel/,,; s,/,_,g").o" $warnings $speed "$@"
+        [ ${each#*:} != common/tables/page.c ] || speed=-O2 # every lookup scans hundreds of entries
+        compile ${each#*:} ${each%:*} $warnings $speed "$@"
     done
 }
-[ $mode != application ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
+if [ $mode = application ] && [ ! -e "$kept/runtime_limit_${STEP_LIMIT:-}" ]; then
+    rm -f "$kept"/runtime_*
+    : >"$kept/runtime_limit_${STEP_LIMIT:-}"
+fi
 compile_each "$format" "$@"
 . scripts/kernel_curves.sh
 set -- $defines "$@"
@@ -219,7 +226,7 @@ fi
 if [ $mode = application ]; then
     small=$(llvm-nm --quiet --undefined-only $objects 2>/dev/null | grep -q ' dsn_table_' || echo -DTABLES_SMALL_CACHE)
     theirs=$objects objects=$ours
-    compile "$kernel/tables/cache.c" runtime_cache.o $warnings $small "$@"
+    compile "$kernel/tables/cache.c" "runtime_cache$small.o" $warnings $small "$@"
     ours=$objects objects=$theirs
 fi
 
@@ -227,17 +234,47 @@ fi
 arena=$kept/dsn_kernel.o
 ours="${ours%%"$arena"*}${ours#*"$arena"} $arena"
 
-# An application may use any name: where one of ours is the same, ours becomes private.
-if [ -n "$application$kernel_file" ]; then
-    names() { llvm-nm --quiet --defined-only --extern-only --format=just-symbols "$@"; }
-    names $objects >"$work/taken" 2>/dev/null || true # a library may hold a newer LLVM's bitcode
-    names $ours | grep -vxFf "$work/taken" >"$work/public"
-    llvm-link $ours | opt -passes=internalize -internalize-public-api-file="$work/public" -o "$work/ours.o"
-    ours=$work/ours.o
-fi
 theirs=$objects objects=
 compile "$kernel/memory.c" kernel_memory.o $warnings "$@"
-objects="$objects $theirs $ours"
+primitives=$objects
+
+# The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
+# KiB, which wasm-opt is told (it may then fold small offsets).
+run_linker() { wasm-ld --no-entry --gc-sections --stack-first --lto-O2 $small_link "$@"; }
+
+# An application may use any name: where one of ours is the same, ours becomes private.
+names() { llvm-nm --quiet --extern-only --format=just-symbols "$@" | grep '[^:]$'; } # without the files' names
+find_public() {
+    names --defined-only $theirs >"$work/taken" 2>/dev/null || true # a library may hold a newer LLVM's bitcode
+    names --defined-only $ours | grep -vxFf "$work/taken" >"$work/public"
+}
+merge_ours() {
+    llvm-link $ours | opt -passes=internalize -internalize-public-api-file="$work/public" -o "$work/ours.o"
+}
+
+# Making machine code of ours takes most of a build. Of the application, that depends only on the names that it has and uses.
+if [ $mode = application ]; then
+    find_public
+    names --defined-only $primitives | cat - "$work/public" >"$work/offered"
+    names $theirs 2>/dev/null | grep -xFf "$work/offered" | LC_ALL=C sort -u >"$work/used"
+    code=$shared/code_$(cat scripts/build_kernel.sh "$work/public" "$work/used" $primitives $ours | sha256sum | cut -c -64).o
+    if [ ! -e "$code" ]; then
+        merge_ours
+        roots=$(sed 's/^/--undefined=/' "$work/used")
+        run_linker --allow-undefined --export=sandbox.layout $roots --save-temps $primitives "$work/ours.o" -o "$work/ours"
+        find "$kept" -name 'code_*.o' -mtime +0 -delete
+        publish "$work/ours.lto.o" "$code"
+    fi
+    # Rust's library has its own memcpy and kin, which the linker takes unless it has seen ours.
+    [ "${application%.a}" != "$application" ] || primitives=
+    objects="$primitives $theirs $code"
+elif [ -n "$kernel_file" ]; then
+    find_public
+    merge_ours
+    objects="$primitives $theirs $work/ours.o"
+else
+    objects="$primitives $theirs $ours"
+fi
 
 is_mvp() {
     wasm-validate --disable-mutable-globals --disable-saturating-float-to-int --disable-sign-extension \
@@ -286,9 +323,7 @@ WAT
     wat2wasm "$work/lowered.wat" -o "$1"
 }
 
-# The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
-# KiB, which wasm-opt is told (it may then fold small offsets).
-link() { wasm-ld --no-entry --gc-sections --stack-first --lto-O2 $small_link $memory $objects "$@"; }
+link() { run_linker $memory $objects "$@"; }
 link --strip-all -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
 # Conversions of floats pass here, so that the check below can name the problem.

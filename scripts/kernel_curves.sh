@@ -32,12 +32,15 @@ compile_wallets() {
         echo "WALLETS: $curves is missing; run scripts/fetch_curves.sh ${curves%/*}" >&2
         exit 1
     fi
-    [ $((mask & 1)) = 0 ] || python3 scripts/kernel_multiples.py "$kept/ed25519_multiples.h"
+    if [ $((mask & 1)) = 1 ] && ! is_fresh "$shared/ed25519_multiples.h"; then
+        python3 scripts/kernel_multiples.py "$work/multiples"
+        publish "$work/multiples" "$shared/ed25519_multiples.h"
+    fi
     for name in ecdsa_p256 ecdsa_secp256k1 ed25519 ed25519_scalar ethereum; do
         case "$parts " in *" $name "*) ;; *) continue ;; esac
         compile "$kernel/wallets/$name.c" "wallets_$name.o" $warnings -O2 -fbuiltin \
             -isystem "$sodium/include/sodium/private" -isystem "$sodium/crypto_core/ed25519/ref10" \
-            -isystem "$sodium/crypto_hash/sha512/cp" -isystem "$kept" \
+            -isystem "$sodium/crypto_hash/sha512/cp" -isystem "$shared" \
             -isystem "$curves/secp256k1/src" -isystem "$curves/bearssl" "$@"
     done
     compile "$kernel/wallets/wallets.c" "wallets_$mask.o" $warnings "-DWALLETS_MASK=${mask}u" "$@"

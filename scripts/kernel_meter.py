@@ -16,6 +16,7 @@ sandbox.entry can reach, except the other exports named sandbox.*, and changes t
 It also appends the section that declares the layout (common/format/upgrade_records.h).
 
 It works on the output of wasm2wat, which has one instruction on a line."""
+import functools
 import re
 import struct
 import subprocess
@@ -26,6 +27,7 @@ from dataclasses import dataclass, field, replace
 CAUSES = {"trap": 2, "step_limit": 3, "stack_limit": 4, "division": 5, "null_call": 6}
 
 CONTROL = ("block", "loop", "if", "else", "end", "br", "br_if", "br_table", "return", "unreachable")
+COMMENT = re.compile(r";;.*|\(;.*?;\)")
 
 # enum journal_access
 NO_STORAGE, READS, WRITES = range(3)
@@ -56,12 +58,16 @@ class Function:
     locals: str = ""
     body: list[str] = field(default_factory=list)
 
-    def callees(self, table: list[str]) -> set[str]:
-        found = {line.split()[1] for line in self.body if line.startswith("call ")}
-        return found | set(table) if self.calls_indirectly() else found
+    @functools.cached_property
+    def direct_callees(self) -> set[str]:
+        return {line.split()[1] for line in self.body if line.startswith("call ")}
 
+    @functools.cached_property
     def calls_indirectly(self) -> bool:
         return any(line.startswith("call_indirect") for line in self.body)
+
+    def callees(self, table: list[str]) -> set[str]:
+        return self.direct_callees | set(table) if self.calls_indirectly else self.direct_callees
 
     def failing_lines(self) -> set[int]:
         """Those from which no branch leads past the next `unreachable`. Each runs at most once in a frame."""
@@ -103,8 +109,8 @@ def parse(text: str) -> Module:
         if found := re.fullmatch(r'import "(.*)" "(.*)" \(func \(;(\d+);\) (.*)\)', item):
             module.imports["$f" + found[3]] = (found[1], found[2], found[4])
         elif found := re.match(r"func \(;(\d+);\) (.*)", item):
-            lines = [re.sub(r"^call ", "call $f", re.sub(r"\s*(;;.*|\(;.*?;\))", "", line).strip())
-                     for line in item.split("\n")[1:]]
+            code = COMMENT.sub("", item.replace(" call ", " call $f"))
+            lines = [line.strip() for line in code.split("\n")[1:]]
             declared = lines.pop(0) if lines and lines[0].startswith("(local") else ""
             module.functions["$f" + found[1]] = Function(found[2], declared, [line for line in lines if line])
         elif found := re.fullmatch(r"elem \(;0;\) \(i32.const 1\) func (.*)", item):
@@ -182,8 +188,8 @@ class Meter:
         self.reached = {name: reach(module, {name}, module.table) for name in self.copied}
 
         # A panic formats through the table, so every function that can panic would seem to recurse.
-        usual = replace(module, functions={name: function.without_failing_lines()
-                                           for name, function in module.functions.items()})
+        usual = replace(module, functions={name: module.functions[name].without_failing_lines()
+                                           for name in self.copied})
         self.usually_reached = {name: reach(usual, {name}, module.table) for name in self.copied}
         self.usual_callees = {name: usual.functions[name].callees(module.table) for name in self.copied}
         self.chains: dict[str, int] = {}
@@ -192,7 +198,7 @@ class Meter:
         exported = set(re.findall(r"\$f\d+", " ".join(line for line in module.rest if line.startswith("(export"))))
         exported |= {callee for export, name in module.boundary.items() if export != "entry"
                      for callee in module.functions[name].callees([])}
-        is_shared = any(module.functions[name].calls_indirectly() for name in reach(module, exported, []))
+        is_shared = any(module.functions[name].calls_indirectly for name in reach(module, exported, []))
         self.table_offset = len(module.table) if is_shared else 0
 
     def table(self) -> list[str]:
