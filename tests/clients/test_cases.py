@@ -205,8 +205,7 @@ def main(build, folder, names):
     clients = {name: makers[name]() for name in names or makers}
     receipt = make_receipt(build, folder / "committee") if clients.keys() & {"dsn", "libdsn"} else b""
     runs = [(client, operation, case, receipt) for operation, cases in TABLE["cases"].items() for case in cases
-            for name, client in clients.items()
-            if operation in client.operations and name not in case.get("without", [])]
+            for client in clients.values() if operation in client.operations]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:  # they mostly pause
         wrong = [text for text in pool.map(lambda run: judge(*run), runs) if text]
     if node := clients.get("javascript"):
