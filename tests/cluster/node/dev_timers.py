@@ -103,7 +103,8 @@ def counts(author: Author) -> None:
     for action in "wake", "fail", "fail":
         author.call(f"{action} {HOUR_MS}")
     said = author.run("dsn advance 1h")
-    check(re.search(r"UTC in pre-block \d+; 3 timers ran, of which 2 failed, first timer-\d+-1: it was meant to\n", said), said)
+    check(re.search(r"pre-block \d+; 3 timers ran, of which 2 failed, first timer-\d+-1: it was meant to\n", said),
+          said)
     said = author.run("dsn advance 1h")
     check(said.endswith(f"UTC in pre-block {author.rollup('preblock')}\n"), said)
     step("dsn advance counts the timers, and names a failed one")

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """An observer with TLS on both sides keeps its connections to the sequencer, and notices when that has closed them.
 
-With --measure N it makes N requests of each kind, also over plain HTTP, and prints the CPU time of one."""
+With --measure N it makes N requests of each kind, also over plain HTTP, and prints the observer's CPU time for one."""
 
 import argparse
-import contextlib
 import http.client
 import pathlib
 import ssl
@@ -29,6 +28,8 @@ class Pair:
         self.flags = ["--committee", cluster.committee]
         self.flags += ["--tls-certificate", certificate, "--tls-key", key] if self.trust else []
         self.sequencer_url = f"{scheme}://127.0.0.1:{self.base + 2}"
+        self.connection = (http.client.HTTPSConnection("127.0.0.1", self.base, context=self.tls) if self.trust else
+                           http.client.HTTPConnection("127.0.0.1", self.base))
         self.start_sequencer()
         self.observer = cluster.spawn(
             [cluster.build / "observer/dsn-observer", *self.flags, *self.trust, "--http-port", self.base,
@@ -42,7 +43,7 @@ class Pair:
         self.sequencer: Process = cluster.spawn(
             [cluster.build / "sequencer/dsn-sequencer", *self.flags, "--rpc-port", self.base + 2, "--mock-rollup",
              "--mock-rollup-port", self.base + 3, "--block-time", "500ms",
-             "--data-dir", cluster.directory / "sequencer",
+             "--data-dir", cluster.directory / f"sequencer-{self.scheme}",
              "--kernel", cluster.build / "tests/kernel/wallets/payments.wasm"], f"sequencer-{self.scheme}")
         until(lambda: send(self.sequencer_url + "/v1/rollup", tls=self.tls).status == 200, 120, self.sequencer.tail)
 
@@ -55,15 +56,12 @@ class Pair:
                 ("/v1/outcomes?limit=1", None), ("/v1/tables/balance", None)]
 
     def ask(self, request: Request, count: int) -> None:
-        connection = (http.client.HTTPSConnection("127.0.0.1", self.base, context=self.tls) if self.trust else
-                      http.client.HTTPConnection("127.0.0.1", self.base))
-        with contextlib.closing(connection):
-            for _ in range(count):
-                connection.request("POST" if request[1] else "GET", *request)
-                answer = connection.getresponse()
-                body = answer.read()
-                refusal = request[0] == "/v1/transactions"  # by the sequencer's check, because the key has no funds
-                check(answer.status == (422 if refusal else 200), f"{request[0]}: {answer.status} {body!r}")
+        is_refused = request[0] == "/v1/transactions"  # by the sequencer's check, because the key has no funds
+        for _ in range(count):
+            self.connection.request("POST" if request[1] else "GET", *request)
+            answer = self.connection.getresponse()
+            body = answer.read()
+            check(answer.status == (422 if is_refused else 200), f"{request[0]}: {answer.status} {body!r}")
 
     def peers(self) -> set[str]:
         """Of the sequencer, also of connections that ended in the last minute."""
@@ -83,21 +81,23 @@ def keeps_connections(pair: Pair) -> None:
     pair.sequencer.child.terminate()
     pair.sequencer.wait(60)
     pair.start_sequencer()
+    pair.connection.close()  # the observer may have found it idle
     pair.ask(requests[1], 1)
     step("the first POST after the sequencer's restart does not go into a closed connection")
 
 
-def measure(pair: Pair, count: int) -> None:
-    clocks = [~process.child.pid << 3 | 2 for process in (pair.observer, pair.sequencer)]  # as clock_getcpuclockid(3)
-    for request in pair.requests():
-        pair.ask(request, 20)
-        before = [time.clock_gettime(clock) for clock in clocks]
-        pair.ask(request, count)
-        observer, sequencer = (1e6 * (time.clock_gettime(clock) - then) / count
-                               for clock, then in zip(clocks, before, strict=True))
-        print(f"{pair.scheme:5} {request[0]:22} observer {observer:5.0f} us, sequencer {sequencer:5.0f} us")
-    for process in pair.observer, pair.sequencer:
-        process.kill()
+def measure(pairs: list[Pair], count: int) -> None:
+    """In turns of 20, because the machine's speed varies."""
+    for requests in zip(*(pair.requests() for pair in pairs), strict=True):
+        seconds = [0.0] * len(pairs)
+        for _ in range(0, count, 20):
+            for number, pair in enumerate(pairs):
+                clock = ~pair.observer.child.pid << 3 | 2  # as clock_getcpuclockid(3)
+                before = time.clock_gettime(clock)
+                pair.ask(requests[number], 20)
+                seconds[number] += time.clock_gettime(clock) - before
+        plain, secure = (1e6 * each / count for each in seconds)
+        print(f"{requests[0][0]:22} http {plain:4.0f} us, https {secure:4.0f} us, ratio {secure / plain:.2f}")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
@@ -108,10 +108,10 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster.run(cluster.build / "tests/lib/make_certificate", directory / "server.pem", directory / "server.key",
                 "IP:127.0.0.1")
     (directory / "server.key").chmod(0o600)
-    if not args.measure:
+    if args.measure:
+        measure([Pair(cluster, "http"), Pair(cluster, "https")], args.measure)
+    else:
         keeps_connections(Pair(cluster, "https"))
-    for scheme in ("http", "https") if args.measure else ():
-        measure(Pair(cluster, scheme), args.measure)
 
 
 if __name__ == "__main__":
