@@ -4,17 +4,43 @@
 With --measure N it makes N requests of each kind, also over plain HTTP, and prints the observer's CPU time for one."""
 
 import argparse
+import contextlib
 import http.client
 import pathlib
+import select
+import socket
+import socketserver
 import ssl
 import sys
+import threading
 import time
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import Cluster, Process, check, free_port_base, main, step, until
 from tests.lib.web import send
 
 Request = tuple[str, bytes | None]
+
+
+class Relay(socketserver.ThreadingTCPServer):
+    """Counts the connections to a port."""
+
+    daemon_threads = True
+
+    def __init__(self, port: int) -> None:
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.port, self.accepted = port, 0
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request: Any, _: object) -> None:
+        self.accepted += 1
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as server:
+            other = {request: server, server: request}
+            for end in other:
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while data := (ready := select.select(list(other), [], [])[0][0]).recv(65536):
+                other[ready].sendall(data)
 
 
 class Pair:
@@ -31,10 +57,11 @@ class Pair:
         self.connection = (http.client.HTTPSConnection("127.0.0.1", self.base, context=self.tls) if self.trust else
                            http.client.HTTPConnection("127.0.0.1", self.base))
         self.start_sequencer()
+        self.relay = Relay(self.base + 2)
         self.observer = cluster.spawn(
             [cluster.build / "observer/dsn-observer", *self.flags, *self.trust, "--http-port", self.base,
              "--export-listen", f"127.0.0.1:{self.base + 1}", "--data-dir", cluster.directory / f"observer-{scheme}",
-             "--sequencer-url", self.sequencer_url], f"observer-{scheme}")
+             "--sequencer-url", f"{scheme}://127.0.0.1:{self.relay.server_address[1]}"], f"observer-{scheme}")
         until(lambda: send(f"{scheme}://127.0.0.1:{self.base}/v1/rollup", tls=self.tls).status == 200, 60,
               self.observer.tail)
 
@@ -63,19 +90,13 @@ class Pair:
             body = answer.read()
             check(answer.status == (422 if is_refused else 200), f"{request[0]}: {answer.status} {body!r}")
 
-    def peers(self) -> set[str]:
-        """Of the sequencer, also of connections that ended in the last minute."""
-        own = f"0100007F:{self.base + 2:04X}"
-        ends = [set(line.split()[1:3]) for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
-        return {end for pair in ends if own in pair for end in pair}
-
 
 def keeps_connections(pair: Pair) -> None:
     requests = pair.requests()
     for request in requests:
-        before = pair.peers()
+        before = pair.relay.accepted
         pair.ask(request, 40)
-        check(len(new := pair.peers() - before) < 10, f"{request[0]}: {len(new)} new connections")
+        check((new := pair.relay.accepted - before) < 10, f"{request[0]}: {new} new connections")
     step("requests of each kind use the connections of earlier ones")
 
     pair.sequencer.child.terminate()
