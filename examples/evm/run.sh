@@ -25,27 +25,6 @@ start() {
     url=${url##* }
 }
 
-# Whether the chain has ever had that account.
-has_account() {
-    curl -sS --noproxy '*' "http://127.0.0.1:$sequencer_port/v1/state?path=/evm/accounts/${1#0x}" | grep -q '"value": *"'
-}
-
-accounts() { grep '^0x' accounts.txt; }
-
-fund() {
-    local address tez deadline=$((SECONDS + 120))
-    while read -r address tez _; do
-        has_account "$address" ||
-            "$dsn" bridge --rollup-node-url "http://127.0.0.1:$rollup_port" deposit "$tez" "$address" >/dev/null
-    done < <(accounts)
-    while read -r address _; do
-        until has_account "$address"; do
-            ((SECONDS < deadline)) || { echo "run: the deposit for $address has not arrived" >&2; exit 1; }
-            sleep 0.1
-        done
-    done < <(accounts)
-}
-
 # `dsn dev` runs all stored transactions again at each start, so a chain keeps the way in which it got its funds.
 mkdir -p "$data"
 [ -d "$data/network" ] || touch "$data/funded-by-deposits"
@@ -57,20 +36,29 @@ fi
 start "$dsn" dev --kernel build/kernel.wasm --setup "$setup" --data-dir "$data/network" --port-base "$port_base" \
     --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
 explorer=$url
-fund
+export RUN_DSN=$dsn RUN_ROLLUP_PORT=$rollup_port RUN_SEQUENCER_PORT=$sequencer_port
+scripts/dev.sh fund
+# The gateway has that done again after `dsn rewind`.
+is_rewound=
+trap 'is_rewound=1' USR1
+export RUN_PID=$$
 read -ra gateway_flags <<<"${GATEWAY_FLAGS:-}"
-# `dsn dev` begins the chain anew for a changed kernel, and its L1 costs nothing.
+# The simulated L1 costs nothing.
 start build/evm-gateway --sequencer-url "http://127.0.0.1:$sequencer_port" --http-listen "127.0.0.1:$rpc_port" \
-    --data-dir "$data/gateway" --delete-contradicted-blocks --empty-blocks 5 --rpc.allow-unprotected-txs "${gateway_flags[@]}"
+    --data-dir "$data/gateway" --dev-command scripts/dev.sh --empty-blocks 5 --rpc.allow-unprotected-txs "${gateway_flags[@]}"
 scripts/standard-contracts.sh "$url" || true # it has said why, and the chain is of use without them
 
 request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
 chain_id=$(curl -sS --noproxy '*' -H 'Content-Type: application/json' -d "$request" "$url" | grep -o '0x[0-9a-f]*')
 printf '\nFunded accounts and their private keys, which everybody knows:\n\n'
-accounts | awk '$3 { print "  " $1, $3 }'
+awk '/^0x/ && $3 { print "  " $1, $3 }' accounts.txt
 printf '\nRPC URL   %s\nChain id  %u\nDSN       %s\n\nCtrl-C stops everything.\n' "$url" "$chain_id" "$explorer"
 
 while kill -0 "${started[0]}" 2>/dev/null && kill -0 "${started[1]}" 2>/dev/null; do
+    if [ -n "$is_rewound" ]; then
+        is_rewound=
+        scripts/standard-contracts.sh "$url" || true
+    fi
     sleep 0.5
 done
 exit 1

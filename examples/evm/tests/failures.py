@@ -121,7 +121,9 @@ def restart(story):
 
     story.rollup.sequencer.kill()
     check(rpc("eth_getTransactionReceipt", early["transactionHash"]) == early, "history needs the sequencer")
-    check("error" in rpc.ask("eth_getBalance", "0x" + "77" * 20, "latest"), "the gateway invents a balance")
+    balances = rpc.balance("0x" + "77" * 20), rpc.balance(ADDRESSES[4], "0x0")
+    check(balances == (0, 10**22), f"without its sequencer, the gateway has the balances {balances}")
+    check("error" in rpc.ask("eth_getBalance", ADDRESSES[4], "finalized"), "the gateway invents a finalized block")
     until(lambda: ask(rpc.url + "/readyz")[0] == 503, 60, "the gateway is not ready without its sequencer")
     check(ask(rpc.url + "/healthz")[0] == 200, "the gateway is not healthy without its sequencer")
     waiting = story.payment(receiver, 4)

@@ -23,6 +23,7 @@ from lost import lost
 from releases import stored, stored_8e774df4, stored_de3e412f, upgraded, upgraded_8e774df4, upgraded_de3e412f
 from secure import secure
 from start import start
+from testing import testing
 from tools import foundry, hardhat
 
 from examples.evm.tests import evm
@@ -98,12 +99,12 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
-                                          stored_de3e412f, stored_8e774df4, upgraded, upgraded_de3e412f,
+                                          guide, testing, fork, fees, costs, exits, failures, history, keeping, secure,
+                                          stored, stored_de3e412f, stored_8e774df4, upgraded, upgraded_de3e412f,
                                           upgraded_8e774df4, election, lost, adversary, mutants)}
 LONG_PARTS = "upgraded", "upgraded_de3e412f", "upgraded_8e774df4", "election", "adversary", "mutants"
 # Without named parts, these groups and the remaining parts run side by side, because each of them mostly waits.
-GROUPS = (("unit", "fees", "costs", "exits"), ("start", "guide", "failures"),
+GROUPS = (("unit", "fees", "costs", "exits", "testing"), ("start", "guide", "failures"),
           ("history", "keeping", "lost", "stored", "stored_de3e412f", "stored_8e774df4"))
 
 

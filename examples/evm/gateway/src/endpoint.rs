@@ -16,6 +16,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -57,6 +58,8 @@ pub struct Endpoint {
     client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     /// The last value of the header `DSN-Rollup`, or empty.
     rollup: Mutex<String>,
+    /// Whether the answer with that value had the header `DSN-Dev`.
+    is_dev: AtomicBool,
 }
 
 #[derive(Default, Deserialize)]
@@ -93,11 +96,16 @@ impl Endpoint {
             authorization,
             client,
             rollup: Mutex::default(),
+            is_dev: AtomicBool::new(false),
         }
     }
 
     pub fn rollup(&self) -> String {
         self.rollup.lock().expect("no task panics while it has the address").clone()
+    }
+
+    pub fn is_dev(&self) -> bool {
+        self.is_dev.load(Relaxed)
     }
 
     fn unavailable(&self, reason: impl std::fmt::Display) -> Error {
@@ -112,6 +120,7 @@ impl Endpoint {
         let (head, body) = self.client.request(request.body(body.into())?).await?.into_parts();
         if let Some(rollup) = head.headers.get("dsn-rollup").and_then(|value| value.to_str().ok()) {
             *self.rollup.lock().expect("no task panics while it has the address") = format!("{rollup:.64}");
+            self.is_dev.store(head.headers.contains_key("dsn-dev"), Relaxed);
         }
         Ok((head.status, Limited::new(body, ANSWER_BYTES).collect().await?.to_bytes()))
     }

@@ -13,6 +13,10 @@ use tokio::task::block_in_place;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
+/// The follower's request holds one connection, so a request that comes this often keeps a second one open for the
+/// next transaction. DSN's servers close a connection after 30 s of silence.
+const IDLE_ROUNDS: u32 = 4;
+
 /// What the sequencer's chain says about one of the history's blocks.
 #[derive(PartialEq)]
 enum Verdict {
@@ -26,10 +30,12 @@ enum Verdict {
 
 /// Marks blocks that no client asks about. Returns only with an error that waiting cannot cure.
 pub async fn run(gateway: &Gateway) -> Result<()> {
+    let mut round = 0;
     loop {
         tokio::time::sleep(INTERVAL).await;
+        round = (round + 1) % IDLE_ROUNDS;
         let is_done = gateway.history.snapshot().and_then(|it| it.is_finalized(it.newest))?;
-        if !is_done
+        if (!is_done || round == 0)
             && let Ok((head, _)) = gateway.sequencer.head(&gateway.config, At::Final).await
             && let Err(error) = block_in_place(|| gateway.history.finalize(&head.header, false))
             && error.code != Code::Pruned

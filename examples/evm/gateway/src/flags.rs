@@ -82,6 +82,11 @@ pub struct Flags {
     /// Takes transactions without a chain id, which anybody can copy from another chain; keyless deployments need it
     #[arg(long = "rpc.allow-unprotected-txs")]
     pub allows_unprotected: bool,
+
+    /// Only on `dsn dev`: serves evm_snapshot and the other methods for tests, by running PROGRAM with the arguments
+    /// `advance DURATION`, `rewind PREBLOCK` or `fund`; implies --delete-contradicted-blocks
+    #[arg(long, value_name = "PROGRAM", value_parser = expect::<PathBuf>("a program"))]
+    pub dev_command: Option<PathBuf>,
 }
 
 /// The servers that the flags name.
@@ -96,7 +101,7 @@ impl Flags {
         Limits {
             blocks: self.history_blocks.map_or(u64::MAX, NonZeroU64::get),
             bytes: self.history_mib.map_or(u64::MAX, |mib| mib.saturating_mul(1 << 20)),
-            may_replace_finalized: self.delete_contradicted_blocks,
+            may_replace_finalized: self.delete_contradicted_blocks || self.dev_command.is_some(),
         }
     }
 

@@ -188,7 +188,7 @@ pub fn lock(gateway: &Gateway) -> MutexGuard<'_, Flight> {
 /// A pre-block's time can be a second behind the gateway's, and its backlogs so much longer.
 pub fn fees(gateway: &Gateway) -> Result<Fees> {
     let snapshot = gateway.history.snapshot()?;
-    Ok(prices::at(&snapshot.header(snapshot.newest)?, &gateway.config, prices::seconds_now().saturating_sub(1)))
+    Ok(prices::at(&snapshot.header(snapshot.newest)?, &gateway.config, prices::seconds_now(gateway).saturating_sub(1)))
 }
 
 /// It reads the fees under the lock, so they have the effects of every submission that has left.

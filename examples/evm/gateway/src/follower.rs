@@ -46,6 +46,11 @@ pub async fn run(gateway: &Gateway) -> Result<()> {
         }
         if catch_up(gateway, awaited).await.is_err() {
             retry(|| catch_up(gateway, None)).await?;
+            if gateway.sequencer.is_dev() {
+                // It may have started again with another setup file.
+                block_in_place(|| gateway.history.forget_base())?;
+                gateway.backfill_due.notify_one();
+            }
         }
         block_in_place(|| gateway.history.sync_if_due())?;
     }
@@ -133,6 +138,10 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
 /// Whether a sequencer at `preblock` will not reach `noted` by catching up. Either its network is new, or `noted` came
 /// from a faulty member in `--own-node-url`.
 async fn was_never_certified(gateway: &Gateway, head: &Head, preblock: u64, noted: u64) -> bool {
+    if gateway.sequencer.is_dev() {
+        // `dsn rewind` deletes any number of them, and the sequencer then replays the others.
+        return gateway.sequencer.preblocks(preblock).await.is_ok_and(|later| later.is_empty());
+    }
     if head.header.number > 0 && noted - preblock > UNCERTIFIED_PREBLOCKS {
         return false;
     }
@@ -163,7 +172,7 @@ async fn skip_gap(gateway: &Gateway, head: &Head, newest: u64) -> Result<()> {
     block_in_place(|| gateway.history.append(&block, None))?;
     eprintln!("the kernel has deleted blocks {} to {}, which the history lacks", newest + 1, head.oldest_stored - 1);
     announce(gateway, Event::Gap);
-    gateway.new_gap.notify_one();
+    gateway.backfill_due.notify_one();
     Ok(())
 }
 
@@ -182,6 +191,7 @@ async fn restart(gateway: &Gateway, head: &Head) -> Result<()> {
         block_in_place(|| gateway.history.restart(&block))?;
         eprintln!("the history does not connect to the sequencer's blocks, and now begins at {}", block.header.number);
         announce(gateway, Event::Gap);
+        gateway.backfill_due.notify_one();
     }
     Ok(())
 }

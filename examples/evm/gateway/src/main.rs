@@ -4,6 +4,7 @@
 
 mod backfill;
 mod clients;
+mod dev;
 mod endpoint;
 mod error;
 mod finality;
@@ -29,7 +30,8 @@ use alloy_primitives::B256;
 use backfill::Backfill;
 use clap::Parser;
 use clients::Clients;
-use error::Result;
+use dev::Dev;
+use error::{Code, Result};
 use evm_chain::block::Block;
 use evm_chain::config::Config;
 use flags::{Endpoints, Flags};
@@ -54,6 +56,8 @@ const HASHES_KEPT: usize = 16_384;
 
 /// How long a gateway that begins with a new gap tries to close it before it listens.
 const BACKFILL_WAIT: Duration = Duration::from_secs(60);
+/// And any other, to complete its base.
+const CENSUS_WAIT: Duration = Duration::from_secs(2);
 
 /// What all tasks share.
 pub struct Gateway {
@@ -63,7 +67,8 @@ pub struct Gateway {
     pool: Mutex<Pool>,
     saved_pool: SavedPool,
     allows_unprotected: AtomicBool,
-    new_gap: Notify,
+    /// The history has a new gap, or has lost its base.
+    backfill_due: Notify,
     nonce_reads: NonceReads,
     /// The pre-block whose blocks `history` has.
     preblock: watch::Sender<u64>,
@@ -78,6 +83,7 @@ pub struct Gateway {
     flight: Mutex<Flight>,
     delegation_turn: tokio::sync::Mutex<()>,
     submissions: Mutex<Submissions>,
+    dev: Dev,
 }
 
 #[derive(Clone)]
@@ -102,7 +108,7 @@ impl Gateway {
             pool: Mutex::default(),
             saved_pool,
             allows_unprotected: AtomicBool::new(false),
-            new_gap: Notify::new(),
+            backfill_due: Notify::new(),
             nonce_reads: NonceReads::new(),
             preblock: watch::Sender::new(0),
             chain_events: broadcast::Sender::new(BLOCKS_KEPT),
@@ -115,6 +121,7 @@ impl Gateway {
             flight: Mutex::default(),
             delegation_turn: tokio::sync::Mutex::default(),
             submissions: Mutex::default(),
+            dev: Dev::default(),
         })
     }
 
@@ -130,9 +137,22 @@ impl Gateway {
 async fn serve(flags: Flags, endpoints: Endpoints) -> Result<()> {
     let sequencer = Sequencer::new(endpoints.sequencer);
     let config = follower::retry(|| sequencer.config()).await?;
+    if flags.dev_command.is_some() && !sequencer.is_dev() {
+        return Err(Code::Default.error("--dev-command: the sequencer is not that of a `dsn dev`"));
+    }
     let history = History::of_chain(&flags.data_dir, flags.limits(), &config)?;
+    if sequencer.is_dev() || flags.limits().may_replace_finalized {
+        history.forget_base()?;
+    }
+    // Blocks that the follower prunes then leave their values in the base, which saves a request for each.
+    if history.snapshot()?.anchor()?.is_none() {
+        history.begin_base()?;
+    }
     let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data_dir)?);
     gateway.allows_unprotected.store(flags.allows_unprotected, Ordering::Relaxed);
+    if let Some(command) = &flags.dev_command {
+        gateway.dev.command.get_or_init(|| command.clone());
+    }
 
     let before = gateway.history.snapshot()?.newest;
     follower::retry(|| follower::catch_up(&gateway, None)).await?;
@@ -149,13 +169,15 @@ async fn serve(flags: Flags, endpoints: Endpoints) -> Result<()> {
     });
 
     let listen = async {
+        dev::keep_up(&gateway).await?;
         submit::restore(&gateway).await?;
-        if has_new_gap {
-            let _ = tokio::time::timeout(BACKFILL_WAIT, backfill_tried).await;
+        if has_new_gap || !gateway.history.snapshot()?.anchor()?.is_some_and(|anchor| anchor.is_complete) {
+            let _ = tokio::time::timeout(if has_new_gap { BACKFILL_WAIT } else { CENSUS_WAIT }, backfill_tried).await;
         }
         let address = server::start(gateway.clone(), flags.http_listen, flags.proxies()).await?;
         println!("listening on http://{address}");
         tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks.unwrap_or(0), flags.idle_seconds()));
+        tokio::spawn(dev::run(gateway.clone()));
         saved_pool::run(&gateway).await
     };
     let follow = tokio::spawn({

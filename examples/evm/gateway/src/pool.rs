@@ -217,6 +217,22 @@ impl Pool {
         ready.map(|(_, entry)| entry.transaction.clone()).collect()
     }
 
+    /// Whether it has that transaction, and waits neither for a nonce nor for lower fees.
+    pub fn is_ready(&self, hash: B256) -> bool {
+        self.by_hash.get(&hash).is_some_and(|it| it.nonce() < self.queues[&it.sender].first_waiting())
+    }
+
+    pub fn has_ready(&self) -> bool {
+        self.queues.values().any(|queue| queue.entries.range(..queue.first_waiting()).next().is_some())
+    }
+
+    /// The queues' tasks end by themselves.
+    pub fn clear(&mut self) {
+        for sender in self.queues.keys().copied().collect::<Vec<_>>() {
+            self.remove_all(sender, self.nonces(sender));
+        }
+    }
+
     pub fn transaction(&self, sender: Address, nonce: u64) -> Option<Arc<Transaction>> {
         Some(self.queues.get(&sender)?.entries.get(&nonce)?.transaction.clone())
     }

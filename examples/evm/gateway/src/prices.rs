@@ -11,13 +11,18 @@ use std::time::SystemTime;
 /// From this backlog on, the heaviest transaction raises the base fee by more than the 20% that viem adds.
 const TIP_MILLISECONDS: u64 = 4000;
 
-pub fn seconds_now() -> u64 {
-    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
+pub fn machine_milliseconds() -> u64 {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64
+}
+
+/// The network's time.
+pub fn seconds_now(gateway: &Gateway) -> u64 {
+    gateway.dev.clock.milliseconds() / 1000
 }
 
 /// Of a block that follows this one now.
-pub fn after(header: &Header, config: &Config) -> Fees {
-    at(header, config, seconds_now())
+pub fn after(header: &Header, gateway: &Gateway) -> Fees {
+    at(header, &gateway.config, seconds_now(gateway))
 }
 
 pub fn at(parent: &Header, config: &Config, seconds: u64) -> Fees {
@@ -26,7 +31,7 @@ pub fn at(parent: &Header, config: &Config, seconds: u64) -> Fees {
 
 pub fn next(gateway: &Gateway) -> Result<Fees> {
     let snapshot = gateway.history.snapshot()?;
-    Ok(after(&snapshot.header(snapshot.newest)?, &gateway.config))
+    Ok(after(&snapshot.header(snapshot.newest)?, gateway))
 }
 
 /// A tip buys no earlier place. But while the base fee can rise, a tip keeps a transaction above it. Before

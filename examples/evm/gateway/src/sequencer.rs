@@ -43,6 +43,13 @@ struct Answer {
 }
 
 #[derive(Deserialize)]
+pub struct Rollup {
+    pub preblock: u64,
+    pub time_ms: u64,
+    pub rewinds: u64,
+}
+
+#[derive(Deserialize)]
 pub struct Preblock {
     /// In milliseconds.
     pub timestamp: u64,
@@ -96,6 +103,22 @@ impl Sequencer {
     /// The address that its last answer has named. Empty if none has.
     pub fn rollup(&self) -> String {
         self.endpoint.rollup()
+    }
+
+    /// Whether its last answer came from `dsn dev`.
+    pub fn is_dev(&self) -> bool {
+        self.endpoint.is_dev()
+    }
+
+    /// Only `dsn dev` has all its fields.
+    pub async fn describe(&self) -> Result<Rollup> {
+        self.get("/v1/rollup".into()).await
+    }
+
+    /// A page of the names below that path, in a state that has that pre-block.
+    pub async fn names(&self, path: &str, after: Option<&str>, limit: usize, preblock: u64) -> Result<Vec<String>> {
+        let after = after.map(|name| format!("&after_key={name}")).unwrap_or_default();
+        self.get(format!("/state/subkeys?path={path}&limit={limit}{after}&after={preblock}&timeout_ms={WAIT_MS}")).await
     }
 
     async fn get<T: DeserializeOwned>(&self, route: String) -> Result<T> {

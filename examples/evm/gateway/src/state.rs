@@ -1,10 +1,12 @@
 //! Reads the state after one block, although the sequencer serves only its newest state.
 //!
 //! The history has the old and the new value of each key that its blocks change. Any other key has had one value
-//! during the block's whole segment. The sequencer still has that value if the block that wrote it is older.
+//! during the block's whole segment, which the history's base has. Until that base is complete, the value comes from
+//! the sequencer, which still has it if the block that wrote it is older.
 
 use crate::Gateway;
 use crate::error::{Code, Result};
+use crate::history::{Snapshot, WholeState};
 use alloy_consensus::Header;
 use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::storage::{Account, Key};
@@ -30,6 +32,17 @@ impl StateAt {
         Ok(Self::new(gateway, snapshot.header(snapshot.newest)?))
     }
 
+    fn snapshot(&self) -> Result<Snapshot> {
+        let snapshot = self.gateway.history.snapshot()?;
+        let has_block = snapshot.number_of(self.hash)?.is_some();
+        has_block.then_some(snapshot).ok_or_else(|| Code::Unavailable.error("hash is not currently canonical"))
+    }
+
+    /// For many reads in a short time. None if they may need the sequencer.
+    pub fn whole(&self) -> Result<Option<WholeState>> {
+        self.snapshot()?.whole_state(self.header.number)
+    }
+
     pub async fn account(&self, address: Address) -> Result<Account> {
         Ok(Account::from_value(&self.read(Key::Account(address)).await?))
     }
@@ -50,9 +63,9 @@ impl StateAt {
 
     /// None if the sequencer's value is from a block that the history does not have yet.
     async fn try_read(&self, key: Key) -> Result<Option<Bytes>> {
-        let snapshot = self.gateway.history.snapshot()?;
-        if snapshot.number_of(self.hash)?.is_none() {
-            return Err(Code::Unavailable.error("hash is not currently canonical"));
+        let snapshot = self.snapshot()?;
+        if let Some(whole) = snapshot.whole_state(self.header.number)? {
+            return whole.read(key).map(Some);
         }
         let segment = snapshot.segment(self.header.number)?;
         if let Some(value) = snapshot.value(key, self.header.number, &segment)? {

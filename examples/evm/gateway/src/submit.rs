@@ -113,7 +113,7 @@ struct Situation {
 impl Situation {
     async fn read(gateway: &Arc<Gateway>, sender: Address) -> Result<Self> {
         let state = StateAt::latest(gateway)?;
-        let fees = prices::after(&state.header, &gateway.config);
+        let fees = prices::after(&state.header, gateway);
         let account = state.account(sender).await?;
         let (late_fees, reserve) = (flight::fees(gateway)?, flight::lock(gateway).reserve);
         Ok(Self { newest: state.header.number, account, fees, late_fees, reserve })

@@ -41,10 +41,12 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
     let fresh = |number| Seen { number, since: Instant::now(), has_no_withdrawals: false };
     if seen.number != newest {
         *seen = fresh(newest);
-    } else if seen.since.elapsed() >= idle_time
+        return Ok(());
+    }
+    let permit = gateway.dev.quiet.permit_tick().await;
+    if (permit.is_some() && (seen.since.elapsed() >= idle_time || lacks_confirmations(gateway, empty_blocks)?))
         // Block 0 has the time 0, and scripts compute deadlines from the newest block's time.
         || (newest == 0 && (empty_blocks > 0 || idle_time < Duration::MAX))
-        || lacks_confirmations(gateway, empty_blocks)?
         || (seen.since.elapsed() >= UPDATE_INTERVAL && is_outdated(gateway, seen).await?)
     {
         submit::order(gateway, vec![TICK]).await?;
@@ -57,7 +59,7 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
 /// the newest block.
 async fn is_outdated(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
     let header = gateway.history.snapshot()?.header(seen.number)?;
-    let fees = prices::after(&header, &gateway.config);
+    let fees = prices::after(&header, gateway);
     let (shown, next) = (header.base_fee_per_gas.unwrap_or(0), fees.base_fee());
     if shown != next && (shown.max(next) / 2 >= shown.min(next) || next == fees.settings.base_fee) {
         return Ok(true);

@@ -6,6 +6,7 @@
 
 mod archive;
 mod bridge_log;
+pub mod census;
 mod levels;
 mod machine;
 pub mod peers;
@@ -14,6 +15,7 @@ mod rebuild;
 use crate::Gateway;
 use crate::endpoint::Endpoint;
 use crate::error::{Code, Error, Result};
+use census::Census;
 use evm_chain::block::Block;
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -25,6 +27,7 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+const CENSUS_DELAY: Duration = Duration::from_secs(2);
 
 const OTHER_SOURCES: &str = "name an archive rollup node in --rollup-node-url, or a gateway that has them in --peer";
 
@@ -46,20 +49,30 @@ impl Backfill {
         Self { gateway, peers, rollup_node, scratch, failures: HashMap::new() }
     }
 
-    /// Drops `first_round` when it has tried every gap once. Between rounds it completes the index of addresses.
-    /// Returns only if the sequencer's chain contradicts a finalized block.
+    /// Drops `first_round` when it has tried every gap and the base once. Between rounds it completes the base, and the
+    /// index of addresses. Returns only if the sequencer's chain contradicts a finalized block.
     pub fn run(mut self, first_round: oneshot::Sender<()>) -> Error {
-        let mut first_round = Some(first_round);
+        let (mut first_round, mut census, mut logged) = (Some(first_round), Census::new(self.gateway.clone()), None);
         loop {
             match self.round() {
                 Err(error) if error.code == Code::OtherChain => return error,
                 Err(error) => eprintln!("backfill: {}", error.message),
                 Ok(()) => {}
             }
+            let mut next_round = Instant::now() + RETRY_DELAY;
+            while Instant::now() < next_round {
+                match census.step() {
+                    Ok(true) => continue,
+                    Ok(false) => {}
+                    Err(error) if error.code == Code::Unavailable => next_round = Instant::now() + CENSUS_DELAY,
+                    Err(error) if logged.as_ref() == Some(&error.message) => {}
+                    Err(error) => eprintln!("cannot list the state: {}", logged.insert(error.message)),
+                }
+                break;
+            }
             first_round.take();
-            let next_round = Instant::now() + RETRY_DELAY;
             while Instant::now() < next_round && self.gateway.history.index_addresses().unwrap_or(false) {}
-            let _ = Handle::current().block_on(timeout_at(next_round, self.gateway.new_gap.notified()));
+            let _ = Handle::current().block_on(timeout_at(next_round, self.gateway.backfill_due.notified()));
         }
     }
 

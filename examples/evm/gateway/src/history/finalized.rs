@@ -7,7 +7,7 @@
 //! A block is finalized if it or a later block of its segment has a *mark*. A mark says nothing about a lower segment,
 //! which no chain of hashes connects to it yet. A mark is on disk before any client learns of it.
 
-use super::{FINALIZED, History, ORPHANS, ROLLUP, header};
+use super::{FINALIZED, History, ORPHANS, ROLLUP, base, header};
 use crate::error::{Code, Error, Result};
 use alloy_consensus::Header;
 use redb::{ReadableTable, WriteTransaction};
@@ -60,7 +60,11 @@ impl History {
     /// From now on the history is of that rollup. The numbers get a mark.
     pub fn adopt(&self, rollup: &str, marks: &[u64]) -> Result<()> {
         self.write(super::SYNC_NOW, |writer| {
-            writer.open_table(ROLLUP)?.insert((), rollup)?;
+            let had_another = writer.open_table(ROLLUP)?.insert((), rollup)?.is_some();
+            // Another rollup can have the same blocks and another setup.
+            if had_another {
+                base::set_anchor(writer, None)?;
+            }
             for number in marks {
                 writer.open_table(FINALIZED)?.insert(number, ())?;
             }

@@ -4,6 +4,8 @@
 //! *gap* of blocks that the kernel deleted before the gateway had read them. The follower changes the history's newest
 //! end, and the backfill closes each gap from above.
 
+mod base;
+mod excerpt;
 mod finalized;
 mod snapshot;
 
@@ -11,8 +13,10 @@ use crate::error::{Code, Error, Result};
 use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Address;
 use alloy_rlp::Encodable;
+pub use base::WholeState;
 use evm_chain::block::{Block, Executed};
 use evm_chain::config::Config;
+pub use excerpt::Excerpt;
 pub use finalized::{contradiction, other_chain};
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, TableHandle, WriteTransaction};
 pub use snapshot::Snapshot;
@@ -44,11 +48,13 @@ const FINALIZED: TableDefinition<u64, ()> = TableDefinition::new("marks of final
 const ROLLUP: TableDefinition<(), &str> = TableDefinition::new("address of the rollup");
 const COMMITTEES: TableDefinition<(), u64> = TableDefinition::new("committees that the rollup has had");
 const PRUNED_DEPOSITS: TableDefinition<(), u64> = TableDefinition::new("deposits up to the last pruned one");
+const BASE: TableDefinition<&[u8], &[u8]> = TableDefinition::new("base");
+const BASE_ANCHOR: TableDefinition<(), (u64, bool)> = TableDefinition::new("anchor of the base");
 
-/// The number is the version of the format. Version 2 lacks the last four tables. Version 1 has no gaps, and lacks
-/// five more.
-pub const FILE: &str = "history-3.redb";
-const EARLIER_FILES: [&str; 2] = ["history-2.redb", "history-1.redb"];
+/// The number is the version of the format. Version 3 lacks the last two tables, and version 2 the four before them.
+/// Version 1 has no gaps, and lacks five more.
+pub const FILE: &str = "history-4.redb";
+const EARLIER_FILES: [&str; 3] = ["history-3.redb", "history-2.redb", "history-1.redb"];
 
 /// The operating system caches the file too, and can take that memory back.
 const CACHE_BYTES: usize = 8 << 20;
@@ -110,8 +116,8 @@ impl History {
             .set_cache_size(CACHE_BYTES)
             .create(earlier.as_ref().unwrap_or(&file))
             .map_err(|error| failure(error.to_string()))?;
-        // An earlier gateway would misread a gap, or delete finalized blocks. The rename follows the lock, so none is
-        // still using the file.
+        // An earlier gateway would misread a gap, delete finalized blocks, or leave the base behind. The rename follows
+        // the lock, so none is still using the file.
         if let Some(earlier) = earlier {
             std::fs::rename(earlier, file).map_err(|error| failure(error.to_string()))?;
         }
@@ -152,8 +158,7 @@ impl History {
             return Ok(history);
         }
         drop(history);
-        if aside(stored).exists() {
-            let taken = aside(stored);
+        if let Some(taken) = find(directory, &format!("chain-{stored}-")) {
             return Err(other_chain(format!("the sequencer has another chain id, and {} exists", taken.display())));
         }
         rename(&file, &aside(stored))?;
@@ -324,6 +329,8 @@ fn create_tables(writer: &WriteTransaction) -> Result<()> {
     writer.open_table(FINALIZED)?;
     writer.open_table(ROLLUP)?;
     writer.open_table(PRUNED_DEPOSITS)?;
+    writer.open_table(BASE)?;
+    writer.open_table(BASE_ANCHOR)?;
     Ok(())
 }
 
@@ -428,5 +435,6 @@ fn remove(writer: &WriteTransaction, number: u64, removal: Removal) -> Result<Bl
     }
     note_parent(writer, number)?;
     note_parent(writer, number + 1)?;
+    base::note_removal(writer, &block, &removal)?;
     Ok(block)
 }

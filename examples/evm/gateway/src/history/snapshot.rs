@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 
 /// The history at one moment. Later writes do not change it.
 pub struct Snapshot {
-    reader: ReadTransaction,
+    pub(super) reader: ReadTransaction,
     pub oldest: u64,
     pub newest: u64,
 }
@@ -100,7 +100,7 @@ impl Snapshot {
         }
     }
 
-    fn decode<T>(&self, number: u64, decode: fn(&[u8]) -> alloy_rlp::Result<T>) -> Result<T> {
+    pub(super) fn decode<T>(&self, number: u64, decode: impl FnOnce(&[u8]) -> alloy_rlp::Result<T>) -> Result<T> {
         match self.reader.open_table(BLOCKS)?.get(number)? {
             Some(encoded) => Ok(decode(encoded.value())?),
             None if number < self.oldest => Err(Error::pruned()),
@@ -119,6 +119,10 @@ impl Snapshot {
 
     pub fn header(&self, number: u64) -> Result<Header> {
         self.decode(number, Block::decode_header)
+    }
+
+    pub fn size(&self, number: u64) -> Result<usize> {
+        self.decode(number, |encoded| Ok(encoded.len()))
     }
 
     /// The header, and the size of the whole block.

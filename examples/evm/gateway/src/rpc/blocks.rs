@@ -10,11 +10,14 @@ use crate::sequencer::At;
 use crate::state::StateAt;
 use alloy_eips::{BlockId, BlockNumberOrTag as Tag};
 use alloy_primitives::U64;
+use alloy_rlp::Encodable;
 use std::sync::Arc;
 use tokio::task::block_in_place;
 
 /// An answer from a larger block takes too long for the threads that serve all connections.
 const SMALL_BLOCK_BYTES: usize = 32 << 10;
+/// And so does the search for one transaction in a block above this.
+const SEARCHED_BLOCK_BYTES: usize = 256 << 10;
 
 /// Replaces the tags for which the sequencer must be asked by their block's number.
 pub async fn pin(caller: &Caller, tag: Tag) -> Result<Tag> {
@@ -62,24 +65,27 @@ pub async fn state(caller: &Caller, id: Option<BlockId>) -> Result<StateAt> {
     Ok(StateAt::new(&caller.gateway, snapshot.header(number)?))
 }
 
-/// Answers from the block whose number `locate` returns, together with whatever else it has found.
-pub async fn answer_from<T>(
+/// Answers from a view that has only the transaction whose block and index `locate` returns.
+pub async fn answer_of_transaction(
     caller: &Arc<Caller>,
-    locate: impl Fn(&Snapshot) -> Result<Option<(u64, T)>> + Send + 'static,
-    answer: impl FnOnce(&Caller, Option<(View, T)>) -> Result<Answer> + Send + 'static,
+    locate: impl Fn(&Snapshot) -> Result<Option<(u64, usize)>> + Send + 'static,
+    answer: impl FnOnce(&Caller, Option<View>) -> Result<Answer> + Send + 'static,
 ) -> Result<Answer> {
     {
         let _room = caller.connection.room().await;
         let snapshot = caller.gateway.history.snapshot()?;
-        let Some((number, found)) = locate(&snapshot)? else { return answer(caller, None) };
-        if snapshot.header_and_size(number)?.1 <= SMALL_BLOCK_BYTES {
-            return answer(caller, Some((View::new(&snapshot.block(number)?), found)));
+        let Some((number, index)) = locate(&snapshot)? else { return answer(caller, None) };
+        if snapshot.size(number)? <= SEARCHED_BLOCK_BYTES
+            && let excerpt = snapshot.excerpt(number, index)?
+            && excerpt.as_ref().is_none_or(|excerpt| excerpt.block.length() <= SMALL_BLOCK_BYTES)
+        {
+            return answer(caller, excerpt.as_ref().map(View::of_excerpt));
         }
     }
     let answered = caller.spawn(Work::Block, move |caller| {
         let snapshot = caller.gateway.history.snapshot()?;
-        let Some((number, found)) = locate(&snapshot)? else { return answer(caller, None) };
-        answer(caller, Some((View::new(&snapshot.block(number)?), found)))
+        let Some((number, index)) = locate(&snapshot)? else { return answer(caller, None) };
+        answer(caller, snapshot.excerpt(number, index)?.as_ref().map(View::of_excerpt))
     });
     answered.await
 }
@@ -91,12 +97,20 @@ pub async fn answer_about(
     answer: impl FnOnce(&Caller, View) -> Result<Answer> + Send + 'static,
 ) -> Result<Answer> {
     let id = pin_id(caller, id).await?;
-    let locate = move |snapshot: &Snapshot| Ok(find(snapshot, id)?.map(|number| (number, ())));
-    answer_from(caller, locate, |caller, found| match found {
-        Some((view, ())) => answer(caller, view),
-        None => caller.answer(()),
-    })
-    .await
+    {
+        let _room = caller.connection.room().await;
+        let snapshot = caller.gateway.history.snapshot()?;
+        let Some(number) = find(&snapshot, id)? else { return caller.answer(()) };
+        if snapshot.size(number)? <= SMALL_BLOCK_BYTES {
+            return answer(caller, View::new(&snapshot.block(number)?));
+        }
+    }
+    let answered = caller.spawn(Work::Block, move |caller| {
+        let snapshot = caller.gateway.history.snapshot()?;
+        let Some(number) = find(&snapshot, id)? else { return caller.answer(()) };
+        answer(caller, View::new(&snapshot.block(number)?))
+    });
+    answered.await
 }
 
 pub async fn block(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
@@ -130,10 +144,9 @@ pub async fn uncle_count(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer>
 
 pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let index: usize = args.required::<U64>(1)?.saturating_to();
-    answer_about(caller, args.required(0)?, move |caller, view| {
-        caller.answer((index < view.block.transactions.len()).then(|| view.transaction(index)))
-    })
-    .await
+    let id = pin_id(caller, args.required(0)?).await?;
+    let locate = move |snapshot: &Snapshot| Ok(find(snapshot, id)?.map(|number| (number, index)));
+    answer_of_transaction(caller, locate, |caller, found| caller.answer(found.map(|view| view.transaction(0)))).await
 }
 
 pub async fn receipts(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {

@@ -6,6 +6,7 @@ use super::trace::Subject;
 use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Error, Result};
+use crate::history::WholeState;
 use crate::prices;
 use crate::state::StateAt;
 use alloy_consensus::Header;
@@ -32,7 +33,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Handle;
 
-/// A simulation can read thousands of keys from a slow sequencer. The limit is geth's.
+/// Without a complete base, a simulation can read thousands of keys from a slow sequencer. The limit is geth's.
 /// Unit tests get an hour, so that they pass on a slow machine.
 const TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3600 } else { 5 });
 
@@ -130,6 +131,9 @@ pub async fn simulate(
 /// A block's state with a request's overrides. revm cannot wait asynchronously, so a read blocks the thread.
 pub struct Overridden {
     state: StateAt,
+    whole: Option<WholeState>,
+    /// Of a next block.
+    seconds: u64,
     overrides: StateOverride,
     budget: Budget,
     /// Why a read failed. revm would return only the message, without the code.
@@ -144,13 +148,13 @@ impl Overridden {
         job: impl FnOnce(&Self) -> Result<T>,
     ) -> Result<T> {
         let budget = Budget::new(caller, TIMEOUT, READ_BYTES);
-        let storage = Self { state, overrides, budget, failure: Cell::new(None) };
+        let (whole, seconds) = (state.whole()?, prices::seconds_now(&caller.gateway));
+        let storage = Self { state, whole, seconds, overrides, budget, failure: Cell::new(None) };
         let result = job(&storage);
         storage.failure.take().map_or(result, Err)
     }
 
     fn value(&self, key: Key) -> Result<Bytes> {
-        self.budget.spend(KEY_BYTES)?;
         if let Key::Slot(address, slot) = key
             && let Some(changed) = self.overrides.get(&address)
         {
@@ -162,9 +166,10 @@ impl Overridden {
                 return Ok((*value).into());
             }
         }
-        let value = Handle::current().block_on(self.state.read(key))?;
-        self.budget.spend(2 * value.len())?;
-        Ok(value)
+        match &self.whole {
+            Some(whole) => whole.read(key),
+            None => Handle::current().block_on(self.state.read(key)),
+        }
     }
 
     fn apply_to_accounts(&self, state: &mut State) -> Result<()> {
@@ -190,7 +195,8 @@ impl Overridden {
 
 impl Storage for Overridden {
     fn read(&self, key: Key) -> std::result::Result<Bytes, StorageError> {
-        self.value(key).map_err(|error| {
+        let counted = |value: Bytes| self.budget.spend(KEY_BYTES + 2 * value.len()).map(|()| value);
+        self.value(key).and_then(counted).map_err(|error| {
             let message = error.message.clone();
             self.failure.set(Some(error));
             StorageError(message)
@@ -213,7 +219,7 @@ impl<'a> Simulation<'a> {
         let chosen = &storage.state.header;
         let (mut state, mut header, fees) = if is_next {
             let mut builder = Builder::new(storage, config, chosen, Version::of(chosen))?;
-            builder.advance_time(prices::seconds_now());
+            builder.advance_time(storage.seconds);
             builder.into_parts()
         } else {
             (State::new(storage), chosen.clone(), Fees::recorded(chosen, config))

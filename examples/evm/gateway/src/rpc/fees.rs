@@ -55,7 +55,7 @@ pub async fn history(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
         // The list includes the next block.
         let next = match snapshot.header(last + 1) {
             Ok(header) => header.base_fee_per_gas.unwrap_or(0),
-            Err(_) => prices::after(&snapshot.header(last)?, &caller.gateway.config).base_fee(),
+            Err(_) => prices::after(&snapshot.header(last)?, &caller.gateway).base_fee(),
         };
         history.base_fee_per_gas.push(next.into());
         caller.answer(history)

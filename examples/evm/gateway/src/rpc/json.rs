@@ -1,5 +1,6 @@
 //! Turns the kernel's blocks into the objects of Ethereum's API.
 
+use crate::history::Excerpt;
 use alloy_consensus::transaction::Recovered;
 use alloy_consensus::{BlockBody, ReceiptEnvelope, Transaction as _, TxEnvelope};
 use alloy_primitives::{Address, B256, Log, U256};
@@ -30,11 +31,18 @@ pub struct Receipt {
 pub struct View<'a> {
     pub block: &'a Block,
     hash: B256,
+    /// How many transactions and logs an excerpt lacks before its own.
+    skipped: (u64, u64),
 }
 
 impl<'a> View<'a> {
     pub fn new(block: &'a Block) -> Self {
-        Self { block, hash: block.header.hash_slow() }
+        Self { block, hash: block.header.hash_slow(), skipped: (0, 0) }
+    }
+
+    /// The methods take its transaction as index 0.
+    pub fn of_excerpt(excerpt: &'a Excerpt) -> Self {
+        Self { skipped: (excerpt.index as u64, excerpt.logs_before), ..Self::new(&excerpt.block) }
     }
 
     pub fn header(&self) -> rpc::Header {
@@ -68,7 +76,7 @@ impl<'a> View<'a> {
             block_hash: Some(self.hash),
             block_number: Some(header.number),
             block_timestamp: Some(header.timestamp),
-            transaction_index: Some(index as u64),
+            transaction_index: Some(self.skipped.0 + index as u64),
             effective_gas_price: Some(self.block.gas_price(&envelope)),
             inner: Recovered::new_unchecked(envelope, executed.sender),
         }
@@ -93,7 +101,7 @@ impl<'a> View<'a> {
         let ethereum = rpc::TransactionReceipt {
             inner: ReceiptEnvelope::from_typed(envelope.tx_type(), receipt.with_bloom()),
             transaction_hash: executed.hash(),
-            transaction_index: Some(index as u64),
+            transaction_index: Some(self.skipped.0 + index as u64),
             block_hash: Some(self.hash),
             block_number: Some(header.number),
             gas_used: executed.gas_used,
@@ -126,8 +134,8 @@ impl<'a> View<'a> {
             block_number: Some(self.block.header.number),
             block_timestamp: Some(self.block.header.timestamp),
             transaction_hash: Some(transaction_hash),
-            transaction_index: Some(transaction_index as u64),
-            log_index: Some(log_index),
+            transaction_index: Some(self.skipped.0 + transaction_index as u64),
+            log_index: Some(self.skipped.1 + log_index),
             removed: false,
         }
     }

@@ -3,8 +3,8 @@
 use super::caller::{Answer, Caller, RESPONSE_BYTES, Session, answer_too_large};
 use super::{Args, dispatch};
 use crate::clients::Use;
-use crate::error::Code;
-use crate::saved_pool;
+use crate::error::{self, Code};
+use crate::{dev, saved_pool};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ pub fn too_large(session: &Session) -> Answer {
 
 /// None if the message has only notifications. A WebSocket cancels `answered` when it has queued the answer.
 pub async fn handle(session: &Session, text: &[u8], answered: &CancellationToken) -> Option<Answer> {
-    let mut message = Message { session, answered, needs_save: false };
+    let mut message = Message { session, answered, needs_save: false, has_kept_up: false };
     let answer = message.answer(text).await;
     // A whole batch waits for the disk only once.
     if message.needs_save
@@ -58,6 +58,7 @@ struct Message<'a> {
     session: &'a Session,
     answered: &'a CancellationToken,
     needs_save: bool,
+    has_kept_up: bool,
 }
 
 impl Message<'_> {
@@ -125,11 +126,19 @@ impl Message<'_> {
         let result = match Args::parse(params) {
             _ if room == 0 => Err(answer_too_large()),
             // The box keeps a request that waits for its turn small.
-            Ok(args) => Box::pin(dispatch(&caller, &method, args)).await,
+            Ok(args) => Box::pin(self.dispatch(&caller, &method, args)).await,
             Err(error) => Err(error),
         };
         let answer = result.unwrap_or_else(|error| caller.fail(&error));
         self.needs_save |= caller.needs_save.load(Relaxed);
         id.map(|_| answer)
+    }
+
+    async fn dispatch(&mut self, caller: &Arc<Caller>, method: &str, args: Args<'_>) -> error::Result<Answer> {
+        if !self.has_kept_up {
+            Box::pin(dev::keep_up(&caller.gateway)).await?;
+            self.has_kept_up = true;
+        }
+        dispatch(caller, method, args).await
     }
 }

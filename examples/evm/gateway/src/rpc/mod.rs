@@ -15,6 +15,7 @@ mod message;
 mod otterscan;
 mod raw;
 mod subscriptions;
+mod testing;
 mod trace;
 mod transactions;
 
@@ -32,8 +33,9 @@ use std::sync::Arc;
 pub use subscriptions::Socket;
 
 async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<Answer> {
-    let config = &caller.gateway.config;
+    let (config, dev_command) = (&caller.gateway.config, caller.gateway.dev.command.get());
     match method {
+        "web3_clientVersion" if dev_command.is_some() => caller.answer(testing::VERSION),
         "web3_clientVersion" => caller.answer(concat!("evm-gateway/v", env!("CARGO_PKG_VERSION"))),
         "web3_sha3" => caller.answer(keccak256(args.required::<Bytes>(0)?)),
         "net_version" => caller.answer(config.chain_id.to_string()),
@@ -114,6 +116,9 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "ots_getTransactionError" => otterscan::transaction_error(caller, args).await,
         "ots_traceTransaction" => otterscan::trace(caller, args).await,
 
-        _ => Err(Code::MethodNotFound.error(format!("Method not found: {method:.100}"))),
+        _ => match dev_command.filter(|_| testing::PREFIXES.iter().any(|prefix| method.starts_with(prefix))) {
+            Some(command) => Box::pin(testing::dispatch(caller, command, method, args)).await,
+            None => Err(Code::MethodNotFound.error(format!("Method not found: {method:.100}"))),
+        },
     }
 }

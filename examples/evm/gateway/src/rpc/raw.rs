@@ -32,11 +32,11 @@ pub async fn receipts(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
 pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let hash = args.required(0)?;
     let pooled = caller.gateway.pool().get(hash);
-    blocks::answer_from(
+    blocks::answer_of_transaction(
         caller,
         move |snapshot| snapshot.place(hash),
         move |caller, found| match found {
-            Some((view, index)) => caller.answer(&view.block.transactions[index].raw),
+            Some(view) => caller.answer(&view.block.transactions[0].raw),
             None => caller.answer(pooled.as_ref().map(|it| &it.raw)),
         },
     )

@@ -1,6 +1,7 @@
 //! The methods that send a transaction, or find one by its hash.
 
 use super::{Answer, Args, Caller, blocks, call, json};
+use crate::dev::tools;
 use crate::error::{Code, Error, Result};
 use crate::prices;
 use crate::submit::{self, Accepted};
@@ -48,6 +49,10 @@ pub async fn send(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let Accepted { hash, sender, .. } = accept(caller, args.required(0)?).await?;
     caller.needs_save.store(true, Relaxed);
     let cached_until = caller.gateway.nonce_reads.cached_until(sender);
+    if caller.gateway.dev.command.get().is_some() {
+        // Tests that were written for Hardhat or anvil read the effects without waiting for a receipt.
+        tools::wait_for_pool(&caller.gateway, |pool| pool.is_ready(hash)).await;
+    }
     tokio::time::sleep_until(cached_until).await;
     caller.answer(hash)
 }
@@ -87,11 +92,11 @@ pub async fn by_hash(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let hash = args.required(0)?;
     // A transaction enters the history before it leaves the pool, so this order of reads cannot miss it.
     let pooled = caller.gateway.pool().get(hash);
-    blocks::answer_from(
+    blocks::answer_of_transaction(
         caller,
         move |snapshot| snapshot.place(hash),
         move |caller, found| match found {
-            Some((view, index)) => caller.answer(view.transaction(index)),
+            Some(view) => caller.answer(view.transaction(0)),
             None => caller.answer(pooled.map(|it| json::pending_transaction(it.envelope.clone(), it.sender))),
         },
     )
@@ -104,11 +109,11 @@ pub async fn receipt(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
 
 /// Without a receipt, the answer is that error, or else null.
 async fn receipt_or(caller: &Arc<Caller>, hash: B256, error: Option<Error>) -> Result<Answer> {
-    blocks::answer_from(
+    blocks::answer_of_transaction(
         caller,
         move |snapshot| snapshot.place(hash),
         move |caller, found| match found {
-            Some((view, index)) => caller.answer(view.receipt(index)),
+            Some(view) => caller.answer(view.receipt(0)),
             None => error.map_or_else(|| caller.answer(()), Err),
         },
     )

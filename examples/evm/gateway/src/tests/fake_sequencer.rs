@@ -3,7 +3,7 @@
 use alloy_primitives::{Bytes, hex};
 use evm_chain::testing::Chain;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
@@ -25,6 +25,12 @@ pub struct Fake {
     pub to_forbid: usize,
     /// The number of requests for a slot.
     pub slot_reads: usize,
+    /// The number of requests for an account, a slot, code or a block's hash.
+    pub key_reads: usize,
+    /// It refuses longer pages of names.
+    pub max_subkeys: Option<usize>,
+    /// As `dsn dev`, it has had so many rewinds, and is so many seconds ahead.
+    pub dev: Option<(u64, u64)>,
     /// For the header `DSN-Rollup`. The default is "sr1ours".
     pub rollup: Option<&'static str>,
     pub committees: usize,
@@ -52,7 +58,8 @@ fn serve(fake: &Mutex<Fake>, mut stream: &TcpStream) -> std::io::Result<()> {
     let Some(route) = lines.first().and_then(|line| line.split(' ').nth(1)) else { return Ok(()) };
     let (status, answer) = fake.lock().unwrap().answer(route, &body);
     let rollup = fake.lock().unwrap().rollup.unwrap_or("sr1ours");
-    write!(stream, "HTTP/1.1 {status} -\r\nDSN-Rollup: {rollup}\r\nconnection: close\r\n\r\n{answer}")
+    let dev = if fake.lock().unwrap().dev.is_some() { "DSN-Dev: 1\r\n" } else { "" };
+    write!(stream, "HTTP/1.1 {status} -\r\nDSN-Rollup: {rollup}\r\n{dev}connection: close\r\n\r\n{answer}")
 }
 
 impl Fake {
@@ -67,15 +74,37 @@ impl Fake {
         }
     }
 
+    fn names(&self, query: &BTreeMap<&str, &str>) -> (u16, Value) {
+        let limit = query["limit"].parse().unwrap();
+        if self.max_subkeys.is_some_and(|most| limit > most) {
+            return (400, json!({"message": "limit: too high"}));
+        }
+        if query["after"].parse::<u64>().unwrap() > self.preblock {
+            return (503, json!({"message": "behind"}));
+        }
+        let below = self.chain.values.keys().filter_map(|path| path.strip_prefix(query["path"])?.split('/').nth(1));
+        let names: BTreeSet<_> = below.filter(|name| query.get("after_key").is_none_or(|last| name > last)).collect();
+        (200, json!(names.into_iter().take(limit).collect::<Vec<_>>()))
+    }
+
     fn answer(&mut self, route: &str, body: &[u8]) -> (u16, Value) {
         if let Some(query) = route.strip_prefix("/v1/state?path=") {
             self.slot_reads += usize::from(query.starts_with("/evm/slots/"));
+            let folders = ["/evm/accounts/", "/evm/slots/", "/evm/code/", "/evm/hashes/"];
+            self.key_reads += usize::from(folders.iter().any(|folder| query.starts_with(folder)));
             let chain = if query.ends_with("final=true") { &self.finalized } else { &self.chain };
             let value = chain.values.get(query.split('&').next().unwrap()).map(hex::encode);
             return (200, json!({"preblock": self.preblock, "value": value}));
         }
         if route == "/state/subkeys?path=/dsn/chains" {
             return (200, json!(vec!["chain"; self.committees]));
+        }
+        if let Some(query) = route.strip_prefix("/state/subkeys?") {
+            return self.names(&query.split('&').filter_map(|pair| pair.split_once('=')).collect());
+        }
+        if let ("/v1/rollup", Some((rewinds, seconds))) = (route, self.dev) {
+            let time_ms = crate::prices::machine_milliseconds() + 1000 * seconds;
+            return (200, json!({"preblock": self.preblock, "rewinds": rewinds, "time_ms": time_ms}));
         }
         if let Some((level, rest)) = route.strip_prefix("/global/block/").and_then(|rest| rest.split_once('/')) {
             let Ok(level) = level.parse::<usize>() else { return (200, json!(99 + self.levels.len())) };

@@ -1,7 +1,7 @@
 use super::{CAROL, World, poll_once};
 use crate::flight::{self, Demand};
 use crate::pool::{POOL_BYTES, Pool};
-use crate::prices::seconds_now;
+use crate::prices::machine_milliseconds;
 use crate::submissions::PREBLOCK_BYTES;
 use alloy_consensus::{SignableTransaction, TxEip1559};
 use alloy_primitives::{Address, Bytes, Signature, U64, U256, hex, keccak256};
@@ -23,7 +23,7 @@ impl World {
         {
             let chain = &mut world.fake().chain;
             chain.config.settings = Settings { byte_fee: 1000 * BASE_FEE, withdrawal_fee: 1, ..chain.config.settings };
-            chain.seconds = seconds_now() + 100_000;
+            chain.seconds = machine_milliseconds() / 1000 + 100_000;
         }
         world.make_block(&[]);
         world.follow().await;
@@ -277,7 +277,7 @@ async fn no_transaction_of_a_burst_is_submitted_and_then_refused_for_its_price()
         {
             let chain = &mut world.fake().chain;
             (chain.config.settings.gas_per_second, chain.config.settings.bytes_per_second) = rates;
-            chain.seconds = seconds_now() + 100_000;
+            chain.seconds = machine_milliseconds() / 1000 + 100_000;
             chain.values.extend(senders.clone().map(|it| (Key::Account(it.address()).path(), FUNDS.to_be_bytes_vec())));
         }
         world.make_block(&[]);

@@ -1,5 +1,7 @@
 //! Tests of the whole gateway, through its table of methods. The follower moves only when a test says so.
 
+mod base;
+mod dev;
 mod fake_sequencer;
 mod fees;
 mod finality;

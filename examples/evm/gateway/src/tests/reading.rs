@@ -268,3 +268,32 @@ async fn a_call_takes_overrides() {
     let output = World::new(100).result("eth_call", json!([{"to": CAROL}, "latest", overrides])).await;
     assert_eq!(output, format!("0x{:064x}", 9));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_transaction_of_a_block_has_the_answers_of_the_whole_block() {
+    // The second block is too large for the threads that serve connections.
+    for log_bytes in [1u32, 70_000] {
+        let world = World::new(100);
+        let logging = |nonce, logs: usize| {
+            let log = [&[0x62][..], &log_bytes.to_be_bytes()[1..], &hex!("5fa0")].concat();
+            ALICE.sign(TxEip1559 { input: log.repeat(logs).into(), gas_limit: 2_000_000, ..deploy(nonce, b"") })
+        };
+        let forced = BOB.sign(call(0, CAROL, 1, b""));
+        world.fake().chain.pay_for(&forced);
+        world.make_block(&[logging(0, 2), pay_carol(1, 1), forcing(&forced), logging(2, 1), logging(3, 2)]);
+        world.follow().await;
+        let receipts = world.result("eth_getBlockReceipts", json!(["latest"])).await;
+        assert_eq!(
+            (&receipts[2]["effectiveGasPrice"], &receipts[4]["logs"][1]["logIndex"]),
+            (&json!("0x0"), &json!("0x4"))
+        );
+        let transactions = &world.result("eth_getBlockByNumber", json!(["latest", true])).await["transactions"];
+        for index in 0..7 {
+            let placed = json!(["latest", format!("{index:#x}")]);
+            assert_eq!(world.result("eth_getTransactionByBlockNumberAndIndex", placed).await, transactions[index]);
+            let Some(hash) = transactions[index].get("hash") else { continue };
+            assert_eq!(world.result("eth_getTransactionReceipt", json!([hash])).await, receipts[index]);
+            assert_eq!(world.result("eth_getTransactionByHash", json!([hash])).await, transactions[index]);
+        }
+    }
+}
