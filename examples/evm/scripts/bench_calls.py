@@ -56,19 +56,19 @@ def beside_anvil(project: evm.Project, cluster: Cluster, gateway: evm.Gateway, r
         raw = project.sign(KEYS[0], nonce, data=f"0x{FILL}60{size:02x}8060{start:02x}5f395ff3{code}", gas=12 * 10**6)
         (address,) = {rpc.transact(raw)["contractAddress"] for rpc in (anvil, gateway)}
         request = {"to": address, "data": "0x" + evm.word(count)}
-        compare(name, {label: (lambda rpc=rpc, request=request: rpc("eth_call", request, "latest"), [owner])
+        compare(name, {label: (functools.partial(rpc, "eth_call", request, "latest"), [owner])
                        for label, rpc, owner in (("anvil", anvil, process), ("gateway", gateway, gateway.process))},
                 rounds, 5)
 
 
 def receipts(project: evm.Project, rollup: evm.EvmRollup, gateway: evm.Gateway, rounds: int) -> None:
-    cases = {}
+    cases: dict[str, Case] = {}
     for key, count in (KEYS[1], 25), (KEYS[2], 250):
         raws = [project.sign(key, nonce, f"0x{count + nonce + 4096:040x}", "0x" + "01" * 68, value=1, gas=30_000)
                 for nonce in range(count)]
         rollup.submit(listed(*(bytes.fromhex(raw[2:]) for raw in raws)))
         name = gateway.receipt(project.digest(raws[count // 2]))["transactionHash"]
-        cases[f"in a block of {count}"] = (lambda name=name: gateway("eth_getTransactionReceipt", name),
+        cases[f"in a block of {count}"] = (functools.partial(gateway, "eth_getTransactionReceipt", name),
                                            [gateway.process])
     compare("a receipt", cases, rounds, 100)
 
