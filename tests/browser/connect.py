@@ -6,8 +6,10 @@ connects, pays, declines, reloads, changes the account and disconnects. No reque
 Pictures are in BUILD/browser."""
 
 import json
+import os
 import pathlib
 import re
+import signal
 import sys
 import time
 from decimal import Decimal
@@ -158,7 +160,34 @@ def deposits(user):
     user.sees_balance(Decimal(5))
 
 
-def use_page(user):
+def reloads_during_a_halt(user, dev):
+    """The wallet signs once for a double click, and is not asked again."""
+    members = [pid for name, pid in dev.children.items() if name.startswith("node-")]
+    for pid in members:
+        os.kill(pid, signal.SIGSTOP)
+    user.pace()
+    user.submit("pay", "0.25", OUTSIDER, clicks=2)
+    user.signs(f"pay 0.25 tez to {OUTSIDER}")
+    user.sees("#message", "^Signed")
+    check(user.browser.run("return wallet.requests.length") == 0, "the wallet has a second request")
+    user.reload()
+    user.sees("#message", "^Signed: pay 0.25 tez")
+    for pid in members:
+        os.kill(pid, signal.SIGCONT)
+    user.sees("#message", "^Applied.*pay 0.25 tez")
+    step("a payment that the wallet has signed goes on after a reload")
+
+
+def keeps_another_choice(user):
+    address = user.choose("tz3")
+    user.reload()
+    user.sees("#connect", "Change account")
+    check(user.sees("#address", r"\w+")[0] == address, "a reload has chosen the wallet")
+    user.browser.click("[data-wallet=tezos]")
+    user.open_wallet()
+
+
+def use_page(user, dev):
     first, second = connects(user)
     deposits(user)
     user.pace()
@@ -178,6 +207,9 @@ def use_page(user):
     user.sees_balance(balance - pays(user, "0.5"))
     user.picture("paid")
     step("the wallet is still connected after a reload")
+    reloads_during_a_halt(user, dev)
+    keeps_another_choice(user)
+    user.sees_account(first, is_connected=True)
 
     user.pace()
     user.press("#connect")
@@ -203,6 +235,7 @@ def use_page(user):
     user.sees_balance(Decimal(0))
     user.check_offline()
     user.check_hosts()
+    user.browser.check_no_raw_error()
     step("the page disconnects, connects again after a closed dialog, and is disconnected by the wallet")
 
 
@@ -212,7 +245,7 @@ def test(args, directory, clusters):
               "--block-time", "300ms")
     relay = Relay(directory)
     clusters += [cluster, dev, relay]
-    project = Project(cluster, dev, tools="tests/browser/wallet", has_tezos_wallet=True)
+    project = Project(cluster, dev.url, dev.base + 9, tools="tests/browser/wallet", has_tezos_wallet=True)
     project.replace("tezos_wallet.js", 'name: "Payments"', f'name: "Payments", matrixNodes: {json.dumps(relay.nodes)}')
     project.replace("index.html", "<title>", f'<meta http-equiv="Content-Security-Policy" content="{POLICY}"><title>')
     project.replace("package.json", "--bundle",
@@ -221,10 +254,11 @@ def test(args, directory, clusters):
     dev.ready()
     browser = Browser(directory, dev.base + 8, 900, 1050)
     clusters.append(browser)
+    browser.watch_for_raw_errors()
     browser.command("Security.setIgnoreCertificateErrors", ignore=True)
     browser.open(project.serve())
     (args.build / "browser").mkdir(exist_ok=True)
-    use_page(User(browser, relay, wallet_script, args.build / "browser"))
+    use_page(User(browser, relay, wallet_script, args.build / "browser"), dev)
 
 
 if __name__ == "__main__":

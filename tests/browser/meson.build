@@ -33,6 +33,10 @@ if get_option('b_sanitize') == 'none'
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer],
     suite: ['cluster', 'ci'], timeout: 900)
+  test('browser_outages', find_program('outages.py'),
+    args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
+    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'ci'], timeout: 1800)
   test('browser_ledger', find_program('ledger.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],

@@ -17,6 +17,7 @@ from tests.lib.webdriver import Browser, find_programs
 from tests.lib.package import javascript
 from tests.lib.dev_network import Dev
 from tests.lib.harness import ROOT, Cluster, check, main, step, until
+from tests.lib.wallet_user import TezosSigner, User
 from tests.lib.web import fetch
 
 PAGE = "examples/payments/page"
@@ -48,16 +49,15 @@ def check_guide():
 class Project:
     """A copy of the page and the client, with the ports of this test."""
 
-    def __init__(self, cluster, dev, tools="tests/browser/dapp", has_tezos_wallet=False):
-        self.cluster, self.dev = cluster, dev
+    def __init__(self, cluster, url, port, tools="tests/browser/dapp", has_tezos_wallet=False):
+        self.cluster, self.url, self.port = cluster, url, port
         self.folder = cluster.directory / PAGE
-        self.port = dev.base + 9
         for path in PAGE, "clients/js":
             shutil.copytree(ROOT / path, cluster.directory / path,
                             ignore=shutil.ignore_patterns("node_modules", "build"))
-        self.replace("main.js", DEFAULT_URL, dev.url)
+        self.replace("main.js", DEFAULT_URL, url)
         self.replace("package.json", ":3000", f":{self.port}")
-        self.tools = javascript(cluster.build / tools, ROOT / tools)
+        self.tools = tools and javascript(cluster.build / tools, ROOT / tools)
         if not has_tezos_wallet:  # octez.connect has most of the packages, and only connect.py makes the page load it
             self.replace("package.json", "--bundle", f"--bundle --external:{CONNECT}")
         command = ["ci"] if has_tezos_wallet else ["uninstall", CONNECT]  # both install the locked versions
@@ -82,7 +82,7 @@ class Project:
 
     def bundle(self, name, code, *flags):
         source = self.folder / f"{name}.source.js"
-        source.write_text(code.replace(DEFAULT_URL, self.dev.url))
+        source.write_text(code.replace(DEFAULT_URL, self.url))
         self.cluster.run("env", f"NODE_PATH={self.tools}/node_modules", self.folder / "node_modules/.bin/esbuild",
                          source, "--bundle", f"--outfile={self.folder / name}.js", *flags)
         return self.folder / f"{name}.js"
@@ -110,13 +110,26 @@ class Visit:
         self.browser.click(f"[data-wallet={wallet}]")
         return self.sees("#address", rf"^{'0x' if wallet == 'ethereum' else wallet}\w+$")[0]
 
-    def submit(self, verb, amount, to=None, token=""):
+    def is_shown(self, selector):
+        return self.browser.run("return document.querySelector(arguments[0])?.checkVisibility()", selector)
+
+    def is_locked(self):
+        return self.browser.run("return document.querySelector('button[value=pay]').matches(':disabled')")
+
+    def wait_until_unlocked(self):
+        until(lambda: not self.is_locked(), 90, lambda: f"the form is unlocked: {self.browser.text('body')!r}")
+
+    def submit(self, verb, amount, to=None, token="", clicks=1):
+        self.wait_until_unlocked()
         for selector, text in ("#amount", amount), ("#token", token), ("#to", to):
             if text is not None:
-                field = f"/element/{self.browser.element(selector)}"
-                self.browser.ask("POST", f"{field}/clear")
-                self.browser.ask("POST", f"{field}/value", {"text": text})
-        self.browser.click(f"button[value={verb}]")
+                self.browser.fill(selector, text)
+        (self.browser.double_click if clicks == 2 else self.browser.click)(f"button[value={verb}]")
+
+    def claim(self):
+        """With a double click, on the newest row that allows it."""
+        self.sees("#activity", "The withdrawal is executable")
+        self.browser.double_click("#activity button:not([hidden])", pause_ms=0)
 
     def call(self, verb, amount, to, result, token=""):
         """Returns the fee."""
@@ -146,13 +159,13 @@ def claim(visit, wallet, balance, rows):
     visit.choose(wallet)
     visit.sees_balance(balance, "#final")
     visit.sees("#activity", rf"(?s)(final.*?){{{rows}}}")
-    visit.sees("#activity", "The withdrawal is executable")
-    visit.browser.run("window.claimAgain = document.querySelector('#activity button:not([hidden])').onclick")
-    visit.browser.click("#activity button:not([hidden])")
+    visit.claim()
     visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
     visit.sees("#activity", "The withdrawal is paid")
-    visit.browser.run("window.claimAgain()")  # as after a reload, when the page has forgotten the claim
-    visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
+    visit.choose(wallet)  # the page forgets the claim, as at a reload
+    visit.sees("#activity", "The withdrawal is executed")
+    visit.browser.click("#activity button:not([hidden])")
+    visit.sees("#message", "^An earlier claim has paid")
     log = visit.browser.log()
     check(len(log) == 1 and "/l1/claim" in log[0]["message"], f"expected only the refused second claim: {log}")
     step(f"{wallet} has its withdrawal on L1")
@@ -181,11 +194,71 @@ def use_token(visit, addresses, pictures):
     step("a token is deposited, paid, overdrawn, withdrawn and claimed")
 
 
-def shows_markup_as_text(visit):
-    """The action is the one text of this application that a stranger chooses."""
-    visit.call("pay", "1", MARKUP, "Failed: expected an address")
-    visit.sees("#activity li", re.escape(MARKUP))
+def shows_markup_as_text(visit, dev):
+    """The action is the one text of this application that a stranger chooses. The page would not sign this one."""
+    key = visit.browser.run("return Object.entries(localStorage).find(([name]) => name.includes('tz1'))[1]")
+    user = User(dev.base, dev.base + 3)
+    user.submit(user.call(f"pay 1 tez to {MARKUP}").signed_by(TezosSigner(key)))
+    visit.sees("#activity li", f"(?s){re.escape(MARKUP)}.*Failed: expected an address")
     check(visit.browser.run("return document.images.length") == 0, "markup in an action became an element")
+
+
+def refuses_mistakes(visit):
+    """None of them is signed, so none costs a fee."""
+    visit.browser.run("window.posts = 0; const real = fetch; "
+                      "window.fetch = (url, options) => (posts += options?.method === 'POST', real(url, options))")
+    for verb, amount, to, token, words in (
+            ("pay", "1", "tz1abc", "", "Check the receiver: expected an address of 36 characters"),
+            ("deposit", "0.5", "", "", "The least that you can deposit is 1 tez"),
+            ("pay", "1", "alice", "", "Check the receiver: expected an address: tz, KT1 or 0x"),
+            ("withdraw", "0.5", OUTSIDER, "", "The least that you can withdraw is 1 tez"),
+            ("withdraw", "1", "", "", "Enter the address to withdraw to"),
+            ("pay", "0", OUTSIDER, "", "Enter an amount above 0"),
+            ("pay", "1", OUTSIDER, "gold", "Check the token: expected KT1"),
+            ("deposit", "9" * 30, "", "", "That amount is too large"),
+            ("withdraw", "1", "0x" + "12" * 20, "", "Nothing was sent: the receiver is no address on Tezos")):
+        visit.submit(verb, amount, to, token)
+        visit.sees("#message", f"^{words}")
+    check(visit.browser.run("return posts") == 0, "the page has sent a mistake")
+    step("mistakes get plain words, and are not sent")
+
+
+def clicks_twice(visit):
+    """The first result comes between the clicks. A later payment on purpose shows that no other is on its way."""
+    before = visit.browser.text("#activity").count("pay 0.01 tez")
+    visit.submit("pay", "0.01", OUTSIDER, clicks=2)
+    visit.sees("#activity li", "^pay 0.01 tez")
+    visit.wait_until_unlocked()
+    visit.browser.click("button[value=pay]")
+    visit.call("pay", "0.02", OUTSIDER, "Applied")
+    count = visit.browser.text("#activity").count("pay 0.01 tez") - before
+    check(count == 1, f"a double click and another click have paid {count} times")
+    step("a double click pays once")
+
+
+def reloads(visit, wallet):
+    address = visit.choose(wallet)
+    balance = visit.sees("#balance", r"[\d.]+ tez")[0]
+    visit.browser.ask("POST", "/refresh")
+    check((shown := visit.sees("#address", r"\w+")[0]) == address, f"a reload has changed {address} to {shown}")
+    visit.sees("#balance", f"^{balance}$")
+    step(f"a reload keeps the {wallet} account")
+
+
+def reloads_with_a_locked_wallet(visit, pictures):
+    """The page must not go on with another account."""
+    address = visit.sees("#address", r"0x\w+")[0]
+    for code, words in (4001, "You declined in the wallet"), (-32002, "Check your wallet"):
+        visit.browser.run("sessionStorage.walletError = arguments[0]", code)
+        visit.browser.ask("POST", "/refresh")
+        visit.sees("#message", words)
+        check(visit.is_locked() and not visit.browser.text("#address"), "the page has chosen an account")
+    visit.browser.picture(pictures / "payments-locked-wallet.png")
+    visit.browser.run("delete sessionStorage.walletError")
+    check(visit.choose("ethereum") == address, "the unlocked wallet has another account")
+    visit.browser.log()  # has the wallet's error
+    clicks_twice(visit)
+    check(visit.browser.run("return ethereum.signatures") == 2, "the wallet was asked more than once for a payment")
 
 
 def switch_accounts(visit, pictures):
@@ -198,6 +271,7 @@ def switch_accounts(visit, pictures):
     visit.sees("#message", "valid checksum")
     hidden = switch("new", is_announced=False)
     for verb in "pay", "deposit":
+        visit.wait_until_unlocked()
         visit.browser.run("document.querySelector('#message').textContent = ''")
         visit.submit(verb, "1", OUTSIDER)
         visit.sees("#message", f"^Nothing was sent: the wallet is now at {hidden}")
@@ -214,7 +288,7 @@ def switch_accounts(visit, pictures):
 
 
 def retries(visit, receiver, pictures):
-    """An endpoint orders a payment and says that it has expired. The second answer lacks the first outcome. While
+    """An endpoint orders a payment and says that it has refused it. The second answer lacks the first outcome. While
     `isHeld`, no call has a final status."""
     visit.browser.run("""
         const honest = fetch;
@@ -228,14 +302,14 @@ def retries(visit, receiver, pictures):
           }
           if (!String(url).includes("/v1/transactions") || sent.push(String(options.body)) > 2) return response;
           const said = await response.json();
-          const outcome = { ...said.outcome, status: "refused", cause: "expired", reason: "the call has expired" };
+          const outcome = { ...said.outcome, status: "refused", cause: "fee", reason: "the fee is too low" };
           if (sent.length === 1) {
             return Response.json({ code: "refused", message: "", outcome }, { status: 422, headers });
           }
           return Response.json({ ...said, outcome: { ...said.outcome, status: "duplicate" } }, { headers });
         };""")
     visit.submit("pay", "0.25", receiver)
-    visit.sees("#message", "has expired. It may still be applied")
+    visit.sees("#message", "^Refused: .*cannot pay twice")
     visit.browser.picture(pictures / "payments-retry.png")
     visit.call("pay", "0.25", receiver, "Applied")
     check(visit.browser.run("return sent.length === 2 && sent[0] === sent[1]"), "the page has signed again")
@@ -243,10 +317,10 @@ def retries(visit, receiver, pictures):
 
     visit.browser.run("sent = []")
     visit.submit("pay", "99.5", receiver)
-    visit.sees("#message", "It may still be applied")
+    visit.sees("#message", "^Refused")
     visit.browser.run("isHeld = false; sent.push('', '')")
-    visit.sees("#message", r"^Failed: the balance is too low\.$")
-    step("a final outcome replaces the message that the call may still be applied")
+    visit.sees("#message", r"^Failed: the balance is too low \(pay 99.5 tez")
+    step("a final outcome replaces the refusal")
 
 
 def links_and_copies(visit, address):
@@ -283,16 +357,38 @@ def forgets_rewound_outcomes(visit, cluster, dev):
     step("after dsn rewind, the page shows no deleted outcome")
 
 
-def use_page(visit, ethereum_wallet, pictures):
+def withdraws_after_a_rewind(visit):
+    """The withdrawal has the id of one that the page has claimed."""
+    visit.submit("deposit", "5")
+    visit.sees_balance(Decimal(5))
+    visit.call("withdraw", "3", OUTSIDER, "Applied")
+    check("is paid" not in visit.sees("#activity li", "(?s).*final.*The withdrawal is [pe].*")[0], "it is called paid")
+    visit.claim()
+    visit.sees("#message", "^3 tez paid")
+    step("a withdrawal after the rewind can be claimed")
+
+
+def notices_a_new_network(visit, dev, start_again, pictures):
+    dev.stop()
+    start_again().ready()
+    visit.sees("#other:not([hidden])", "another rollup")
+    check(not any(visit.is_shown(part) for part in ("#balance", "#activity", "form")), "the old rollup is shown")
+    visit.browser.picture(pictures / "payments-other.png")
+    visit.browser.click("#reload")
+    visit.sees_balance(Decimal(0))
+    step("the page says that the network is a new one, and opens it")
+
+
+def use_page(visit, dev, ethereum_wallet, pictures):
     browser = visit.browser
     visit.sees_balance(Decimal(0))
     browser.click("[data-wallet=ethereum]")
     visit.sees("#message", "no Ethereum wallet")
     browser.run(ethereum_wallet)
-    visit.submit("withdraw", "1")
-    visit.sees("#message", "^Enter the address to withdraw to")
+    browser.command("Page.addScriptToEvaluateOnNewDocument", source=ethereum_wallet)
+    refuses_mistakes(visit)
     visit.submit("pay", "1", OUTSIDER)
-    visit.sees("#message", "not ordered: the balance does not cover the fee")
+    visit.sees("#message", "^Refused: the balance does not cover the fee")
     check([entry for entry in browser.log() if "422" not in entry["message"]] == [], "errors in the console")
 
     addresses = {}
@@ -305,7 +401,10 @@ def use_page(visit, ethereum_wallet, pictures):
     payouts = {**addresses, "ethereum": OUTSIDER}
     left = {wallet: spend(visit, wallet, receivers[wallet], payouts[wallet]) for wallet in WALLETS}
     claim(visit, "ethereum", left["ethereum"], rows=4)
+    reloads(visit, "tz2")
+    reloads(visit, "ethereum")
     pictures.mkdir(exist_ok=True)
+    reloads_with_a_locked_wallet(visit, pictures)
     switch_accounts(visit, pictures)
     browser.run("ethereum.declines = true")
     visit.submit("pay", "1", OUTSIDER)
@@ -318,7 +417,7 @@ def use_page(visit, ethereum_wallet, pictures):
     browser.picture(pictures / "payments.png")
     links_and_copies(visit, addresses["tz3"])
     use_token(visit, addresses, pictures)
-    shows_markup_as_text(visit)
+    shows_markup_as_text(visit, dev)
     warns_of_a_new_kernel(visit, pictures)
     browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
     browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
@@ -330,10 +429,15 @@ def use_page(visit, ethereum_wallet, pictures):
 def test(args, directory, clusters):
     check_guide()
     cluster = Cluster(directory, args.build, count=1)
-    dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--kernel", args.kernel,
-              "--block-time", "300ms")
-    clusters += [cluster, dev]
-    project = Project(cluster, dev)
+    clusters.append(cluster)
+
+    def start_dev(name, base=None):
+        clusters.append(Dev([cluster.tool("dsn")], directory / f"{name}.log", "--data-dir", directory / name,
+                            "--kernel", args.kernel, "--block-time", "300ms", base=base))
+        return clusters[-1]
+
+    dev = start_dev("first")
+    project = Project(cluster, dev.url, dev.base + 9)
     dev.ready()
     example = next(code for code in examples("docs/build/clients.md") if "new Rollup" in code)
     scripts = [project.start_node("example", example),
@@ -341,10 +445,11 @@ def test(args, directory, clusters):
     wallet = project.bundle("wallet", (project.tools / "wallet.js").read_text()).read_text()
     browser = Browser(directory, dev.base + 8, 900, 1050)
     clusters.append(browser)
+    browser.watch_for_raw_errors()
     visit = Visit(browser)
     browser.open(project.serve())
     step("the page is open")
-    use_page(visit, wallet, args.build / "browser")
+    use_page(visit, dev, wallet, args.build / "browser")
 
     for script in scripts:
         check(script.wait(120) == 0, script.tail())
@@ -352,6 +457,9 @@ def test(args, directory, clusters):
     check(printed == promised, f"the example printed {printed}, and its comments say {promised}")
     step("the manual's example, and concurrent, resent and forced calls in Node")
     forgets_rewound_outcomes(visit, cluster, dev)
+    withdraws_after_a_rewind(visit)
+    notices_a_new_network(visit, dev, lambda: start_dev("second", dev.base), args.build / "browser")
+    browser.check_no_raw_error()
 
 
 if __name__ == "__main__":

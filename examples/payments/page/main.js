@@ -1,172 +1,220 @@
 // A payment page for ../application.c. docs/build/dapp.md explains it step by step.
 
-import { DsnError, Rejected, Rollup, Unsure, addressOf, wasApplied, wasDeclined } from "dsn";
+import { Rejected, Rollup, addressOf, wasApplied } from "dsn";
+import { onSubmit, showLocks, whileLocked } from "./form.js";
+import { Problem, isOtherRollup, messageOf } from "./problems.js";
 import { TezosWallet } from "./tezos_wallet.js";
 import {
-  find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showConnection, showOutcome, showPayout, unitsOf,
+  clearActivity, find, fundsText, say, sayResult, showAccount, showAnnouncements, showBalance, showConnection, showOtherRollup,
+  showOutcome, showPayout, showStatus, shorten,
 } from "./view.js";
 import { followWallet, keys, signerOf } from "./wallets.js";
 
+/** @typedef {{ name: string, signer: import("dsn").Signer, address: string }} Account */
+
 const OBSERVER = "http://127.0.0.1:64000";
 const rollup = new Rollup(OBSERVER);
-const tezosWallet = new TezosWallet(onTezosWalletChanged);
-
-/** @type {{ name: string, signer: import("dsn").Signer, address: string, updates: import("dsn").Stream }} */
-let account;
-let choices = 0; // a slow choice of an account must not replace a later one
-const RETRY = "It may still be applied. Retrying here with the same values cannot pay twice.";
+const FOREVER = { waitMs: Infinity };
+const CHOSEN = "payments: the chosen account";
 const POLL_MS = 1000;
-const claimed = new Set();
+const tezosWallet = new TezosWallet(onTezosWalletChanged);
 const proven = new Set(); // addresses that have given a valid signature
 
-const pause = () => new Promise((done) => setTimeout(done, POLL_MS));
+/** @type {Account} */
+let account;
+let choices = 0; // a slow choice of an account must not replace a later one
+let following = new AbortController();
 
-/** @param {string} name tezos, tz1, tz2, tz3 or ethereum @param {string} message
- * @returns {Promise<void>} */
+const pause = () => new Promise((done) => setTimeout(done, POLL_MS));
+const newId = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
+/** @param {unknown} error */
+function report(error) {
+  if (!isOtherRollup(error)) return void say(messageOf(error), true);
+  following.abort();
+  showOtherRollup();
+}
+
+// ---- the account --------------------------------------------------------------------------------
+
+/** @param {string} name tezos, tz1, tz2, tz3 or ethereum */
 async function choose(name, message = "") {
   const choice = ++choices;
   const signer = name === "tezos" ? await tezosWallet.signer() : signerOf(name);
   followWallet(signer, onAccountsChanged);
+  if (name === "ethereum") say("Waiting for the wallet…");
   const address = await addressOf(signer);
   const others = (await Promise.all(Object.values(keys).map(addressOf))).filter((other) => other !== address);
-  const updates = await rollup.events({ account: address, after: 0 });
-  if (choice !== choices) return updates.close();
-  account?.updates.close();
-  account = { name, signer, address, updates };
+  if (choice !== choices) return;
+  account = { name, signer, address };
+  sessionStorage.setItem(CHOSEN, name);
   showAccount(name, address, others);
+  showLocks(address);
   say(message);
-  await readBalance(address).catch(report);
-  for await (const { outcome } of updates) {
-    if (!outcome && find("#activity").hasChildNodes()) return choose(name);
-    if (outcome && outcome.status !== "duplicate") show(outcome);
-    await readBalance(address).catch(report);
-  }
+  follow(address).catch(report);
+  await whileLocked(address, () => resume(address));
 }
 
 /** @param {string[]} addresses none if the user has locked or disconnected the wallet */
 function onAccountsChanged(addresses) {
-  if (account?.name === "ethereum" && addresses.length > 0) choose("ethereum").catch(report);
+  if (sessionStorage.getItem(CHOSEN) === "ethereum" && addresses.length > 0) choose("ethereum").catch(report);
 }
 
 /** @param {boolean} isConnected */
 function onTezosWalletChanged(isConnected) {
   showConnection(isConnected);
   if (isConnected) choose("tezos").catch(report);
-  else if (!account || account.name === "tezos") choose("tz1", "The wallet is disconnected. This is a throw-away key.").catch(report);
+  else if (sessionStorage.getItem(CHOSEN) === "tezos") choose("tz1", "The wallet is disconnected. This is a throw-away key.").catch(report);
 }
 
-/** @param {string} address */
-async function readBalance(address) {
+/** @param {string} address @returns {Promise<void>} */
+async function follow(address) {
+  following.abort();
+  const { signal } = (following = new AbortController());
+  const refreshBalance = coalesced(() => readBalance(address, signal).catch(report));
+  clearActivity();
+  const updates = await rollup.events({ account: address, after: 0, signal, onStatus: showStatus });
+  refreshBalance();
+  for await (const { outcome } of updates) {
+    if (!outcome && find("#activity li")) return startAgain(address);
+    if (outcome && outcome.status !== "duplicate") show(outcome);
+    refreshBalance();
+  }
+}
+
+/** The message about an earlier result may be wrong too.
+ * @param {string} address */
+function startAgain(address) {
+  if (!find("fieldset").disabled) say("");
+  return follow(address);
+}
+
+/** The calls that come while `read` runs make it run once more.
+ * @param {() => Promise<void>} read */
+function coalesced(read) {
+  let calls = 0;
+  return async () => {
+    if (calls++ > 0) return;
+    for (; calls > 0; calls--) {
+      calls = 1;
+      await read();
+    }
+  };
+}
+
+/** @param {string} address @param {AbortSignal} signal */
+async function readBalance(address, signal) {
   /** @type {import("dsn").Table<{ account: string }, { balance: bigint }>} */
   const balances = rollup.table("balance");
-  const optimistic = (await balances.get(address))?.value.balance ?? 0n;
-  const final = (await balances.get(address, { final: true, after: 0 }))?.value.balance ?? 0n;
+  const optimistic = (await balances.get(address, FOREVER))?.value.balance ?? 0n;
+  const final = (await balances.get(address, { final: true, after: 0, ...FOREVER }))?.value.balance ?? 0n;
   /** @type {import("dsn").Table<{ account: string, token: string }, { amount: bigint }>} */
   const holdings = rollup.table("token");
   const tokens = [];
-  for await (const { key, value } of holdings.scan({ prefix: address })) tokens.push({ amount: value.amount, token: key.token });
-  if (address === account.address) showBalance(optimistic, final, tokens);
+  for await (const { key, value } of holdings.scan({ prefix: address, ...FOREVER })) tokens.push({ amount: value.amount, token: key.token });
+  if (!signal.aborted) showBalance(optimistic, final, tokens);
 }
 
 /** @param {import("dsn").Outcome} outcome */
 function show(outcome) {
   const row = showOutcome(outcome, account.address, OBSERVER);
   const [withdrawal] = outcome.withdrawals;
-  const button = find("button", row);
-  button.hidden = !withdrawal || outcome.finality !== "final" || claimed.has(withdrawal.id);
-  button.onclick = () => claim(withdrawal).then(() => (button.hidden = true), report);
   showPayout(row, withdrawal ? "queued" : null);
-  if (withdrawal && outcome.finality === "final") followWithdrawal(row, withdrawal.id);
+  if (withdrawal && outcome.finality === "final") followWithdrawal(row, withdrawal);
 }
 
-/** No request shows whether a credit was claimed, so only this page's own claim counts as paid.
- * @param {HTMLElement} row @param {string} id */
-async function followWithdrawal(row, id) {
-  /** @type {import("dsn").Withdrawal["status"]} */
-  let status = "queued";
-  for (; row.isConnected && !claimed.has(id); await pause()) {
-    if (status !== "executed") status = (await rollup.withdrawal(id).catch(() => null))?.status ?? status;
-    showPayout(row, status);
-  }
-  if (claimed.has(id)) showPayout(row, "paid");
-}
+// ---- payments -----------------------------------------------------------------------------------
 
 /** The user can switch the wallet's account at any time. A smart-contract wallet can receive a deposit, but never sign.
- * @param {typeof account} shown @param {boolean} isDeposit */
+ * @param {Account} shown @param {boolean} isDeposit */
 async function checkWallet({ signer, address }, isDeposit) {
   const needsProof = isDeposit && !proven.has(address);
-  if (needsProof) say("Sign once, to prove that this account can spend a deposit…");
-  const current = await (needsProof ? rollup.checkSigner(signer) : addressOf(signer));
-  if (current !== address) throw new Error(`Nothing was sent: the wallet is now at ${current}. Choose the wallet again to use that account.`);
+  say(needsProof ? "Sign once, to prove that this account can spend a deposit…" : "Preparing…");
+  const current = await (needsProof ? rollup.checkSigner(signer, FOREVER) : addressOf(signer));
+  if (current !== address) throw new Problem(`Nothing was sent: the wallet is now at ${current}. Choose the wallet again to use that account.`);
   if (needsProof) proven.add(address);
 }
 
-/** An action that was not applied is signed again only when its earlier call cannot be applied any more.
- * @param {import("dsn").Signer} signer @param {string} address @param {string} action */
-async function call(signer, address, action) {
-  const key = `${address} ${action}`;
-  const earlier = sessionStorage.getItem(key);
-  const mustResend = earlier && !(await rollup.callStatus(earlier, { waitMs: 0 })).maySignAgain;
-  const transaction = mustResend ? earlier : hexOf(await rollup.sign(signer, action));
-  sessionStorage.setItem(key, transaction);
-  const outcome = await rollup.send(transaction);
-  if (wasApplied(outcome)) sessionStorage.removeItem(key);
-  return { outcome, transaction };
-}
+/** @param {string} action */
+const sayWaiting = (action) => say(`Signed: ${shorten(action)}. Waiting for the rollup; a reload is safe.`);
 
-/** @param {import("dsn").Outcome} outcome */
-function sayOutcome(outcome, advice = "") {
-  return wasApplied(outcome) ? say(`Applied in pre-block ${outcome.preblock}.`) : say(`Failed: ${outcome.reason ?? outcome.cause}.${advice}`, true);
-}
-
-/** Replaces the message about a call when its status is final, unless another message has replaced it already.
- * @param {string | Uint8Array} transaction @param {() => boolean} isShown */
-async function sayWhenFinal(transaction, isShown) {
-  while (isShown()) {
-    const answer = await rollup.callStatus(transaction, { waitMs: 0 }).catch(() => null);
-    if (isShown() && answer?.status === "never") say("The call has expired, and was never applied.", true);
-    else if (isShown() && answer?.outcome?.finality === "final") sayOutcome(answer.outcome);
-    await pause();
+/** @param {Account} payer @param {string} action */
+async function pay({ signer, address }, action) {
+  const calls = await rollup.pendingCalls(FOREVER);
+  const id = calls.find((call) => call.sender === address && call.action === action && call.last !== "applied")?.id ?? newId();
+  try {
+    const outcome = await rollup.call(signer, action, { id, onSigned: () => sayWaiting(action), ...FOREVER });
+    correctWhenFinal(id, action, wasApplied(outcome), sayResult(action, outcome));
+  } catch (error) {
+    if (!(error instanceof Rejected && error.transaction)) throw error;
+    const isShown = say(messageOf(error), true);
+    rollup.callStatus(error.transaction, FOREVER).then(() => correctWhenFinal(id, action, false, isShown), report);
   }
 }
 
-/** @param {string} verb pay, withdraw or deposit @param {string} amount @param {string} token or "" for tez @param {string} to */
-async function submit(verb, amount, token, to) {
-  const units = unitsOf(amount, token);
-  const { signer, address } = account;
-  if (verb !== "deposit" && !to) throw new Error(`Enter the address to ${verb} to.`);
-  await checkWallet(account, verb === "deposit");
-  say(verb === "deposit" ? "Waiting for the deposit to be final on Tezos…" : "Signing…");
-  if (verb === "deposit") {
-    sayOutcome(await (token ? rollup.depositToken(address, token, units) : rollup.deposit(address, units)));
-    return;
+/** Continues the calls that an earlier visit or another tab has left. One that was rejected waits for the user.
+ * @param {string} address */
+async function resume(address) {
+  for (const { id, action, sender, last } of await rollup.pendingCalls(FOREVER)) {
+    if (sender !== address || last === "rejected") continue;
+    sayWaiting(action);
+    const outcome = (await rollup.resumeCall(id, FOREVER))?.outcome;
+    correctWhenFinal(id, action, !!outcome && wasApplied(outcome), sayResult(action, outcome));
   }
-  const { outcome, transaction } = await call(signer, address, `${verb} ${amount} ${token ? `of ${token}` : "tez"} to ${to}`);
-  if (outcome.finality === "final") sayOutcome(outcome);
-  else sayWhenFinal(transaction, sayOutcome(outcome, ` ${RETRY}`));
 }
 
-/** @param {{ id: string, amount: string, token: string | null, to: string }} withdrawal */
+/** L1 can still change a result that is not final.
+ * @param {string} id @param {string} action @param {boolean} seemedApplied @param {() => boolean} isShown */
+function correctWhenFinal(id, action, seemedApplied, isShown) {
+  rollup.resumeCall(id, { final: true, ...FOREVER }).then((last) => {
+    if (isShown() && (last?.status === "applied") !== seemedApplied) sayResult(action, last?.outcome);
+  }, (error) => isShown() && report(error));
+}
+
+/** @param {import("./form.js").Order} order */
+async function submit({ verb, amount, token, to }) {
+  const payer = account;
+  const funds = token ? `${amount} of ${token}` : fundsText({ amount });
+  await checkWallet(payer, verb === "deposit");
+  if (verb !== "deposit") return pay(payer, `${verb} ${funds} to ${to}`);
+  say("Waiting for the deposit to be final on Tezos…");
+  const deposit = token ? rollup.depositToken(payer.address, token, amount, FOREVER) : rollup.deposit(payer.address, amount, FOREVER);
+  sayResult(`deposit ${funds}`, await deposit);
+}
+
+// ---- withdrawals --------------------------------------------------------------------------------
+
+/** @typedef {import("dsn").Outcome["withdrawals"][0]} Withdrawal */
+
+/** No request shows whether a credit was claimed, so only a claim from this row counts as paid.
+ * @param {HTMLElement} row @param {Withdrawal} withdrawal */
+async function followWithdrawal(row, withdrawal) {
+  const button = find("button", row);
+  button.onclick = async () => {
+    button.disabled = true;
+    await claim(withdrawal).then(() => showPayout(row, "paid"), report);
+    button.disabled = false;
+  };
+  for (let status; row.isConnected && status !== "executed"; await pause()) {
+    status = (await rollup.withdrawal(withdrawal.id).catch(() => null))?.status;
+    if (status) showPayout(row, status);
+  }
+}
+
+/** @param {Withdrawal} withdrawal */
 async function claim({ id, amount, token, to }) {
   say("Waiting for Tezos to release the withdrawal…");
   try {
     await rollup.executeWithdrawal(id);
     await rollup.claim(to, token);
+    say(`${fundsText({ amount, token })} paid to ${to} on Tezos.`);
   } catch (error) {
-    if (!String(error).includes("no credit")) throw error; // else an earlier claim has paid this withdrawal
+    if (!String(error).includes("no credit")) throw error;
+    say(`An earlier claim has paid this withdrawal to ${to} on Tezos.`);
   }
-  claimed.add(id);
-  say(`${fundsText({ amount, token })} paid to ${to} on Tezos.`);
 }
 
-/** @param {Error} error */
-function report(error) {
-  if (wasDeclined(error)) say("You declined in the wallet. Nothing was sent.", true);
-  else if (error instanceof DsnError && error.transaction) {
-    const cause = error instanceof Rejected ? `The call was not ordered: ${error.outcome.reason}` : error.message;
-    sayWhenFinal(error.transaction, say(`${error instanceof Unsure ? "No answer came" : cause}. ${RETRY}`, true));
-  } else say(error instanceof Unsure ? "No answer came. It may still be applied, so watch the activity before you repeat it." : error.message, true);
-}
+// ---- the start ----------------------------------------------------------------------------------
 
 for (const name of ["tezos", "tz1", "tz2", "tz3", "ethereum"]) {
   find(`[data-wallet=${name}]`).onclick = () => choose(name).catch(report);
@@ -180,16 +228,12 @@ find("#copy").onclick = async () => {
 find("#copy").hidden = !navigator.clipboard; // a browser gives it only to pages from this machine or over TLS
 find("#connect").onclick = () => tezosWallet.connect().catch(report);
 find("#disconnect").onclick = () => tezosWallet.disconnect().catch(report);
-find("form").onsubmit = (event) => {
-  event.preventDefault();
-  if (!account) return;
-  const button = /** @type {HTMLButtonElement} */ (event.submitter);
-  button.disabled = true; // a second click would be a second payment
-  const [amount, token, to] = ["#amount", "#token", "#to"].map((field) => find(field).value.trim());
-  submit(button.value, amount, token, to).catch(report).finally(() => (button.disabled = false));
-};
-const readAnnouncements = () => rollup.info().then(showAnnouncements, () => {}); // the other requests report an outage
+find("#reload").onclick = () => location.reload();
+onSubmit((order) => whileLocked(account.address, () => submit(order)), report);
+const readAnnouncements = () => rollup.info().then(showAnnouncements, () => {}); // the stream reports an outage
 readAnnouncements();
 setInterval(readAnnouncements, 10_000);
-say("Connecting. The rollup starts with `make run` in examples/payments.");
-tezosWallet.reconnect().then((isConnected) => (isConnected ? undefined : choose("tz1"))).catch(report);
+tezosWallet.reconnect().then((isConnected) => {
+  showConnection(isConnected);
+  if (choices === 0) return choose(sessionStorage.getItem(CHOSEN) ?? (isConnected ? "tezos" : "tz1"));
+}).catch(report);

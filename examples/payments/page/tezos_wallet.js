@@ -6,13 +6,12 @@
 
 // The default of `featuredWallets` names a wallet that octez.connect 4.8.4 no longer lists, and its dialog then fails to open.
 const OPTIONS = { name: "Payments", featuredWallets: ["kukai", "temple", "umami", "airgap"] };
-const IS_CONNECTED = "payments: a Tezos wallet is connected";
+const CONNECTED = "payments: the address of the connected Tezos wallet";
 
 export class TezosWallet {
   /** @type {Promise<Client> | undefined} */
   #client;
-  /** @type {string | undefined} */
-  #address;
+  #address = localStorage.getItem(CONNECTED) ?? undefined;
   #onChange;
 
   /** `onChange` runs when the wallet connects, changes its account or disconnects. The wallet and the page's other tabs can
@@ -24,7 +23,7 @@ export class TezosWallet {
 
   /** False if no wallet was connected when the page was left. */
   async reconnect() {
-    if (!localStorage.getItem(IS_CONNECTED)) return false;
+    if (!this.#address) return false;
     this.#follow((await (await this.signer()).getActiveAccount())?.address);
     return this.#address !== undefined;
   }
@@ -61,8 +60,8 @@ export class TezosWallet {
 
   /** @param {string | undefined} address */
   #follow(address) {
-    if (address) localStorage.setItem(IS_CONNECTED, "yes");
-    else localStorage.removeItem(IS_CONNECTED);
+    if (address) localStorage.setItem(CONNECTED, address);
+    else localStorage.removeItem(CONNECTED);
     if (address === this.#address) return;
     this.#address = address;
     this.#onChange(address !== undefined);

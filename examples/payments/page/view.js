@@ -1,10 +1,9 @@
 // Puts values on the page. Reasons and events come from the rollup, so they go in as text and never as HTML.
 
+import { wasApplied } from "dsn";
+
 /** @param {string} selector @param {ParentNode} parent */
 export const find = (selector, parent = document) => /** @type {HTMLInputElement} */ (parent.querySelector(selector));
-
-/** @param {Uint8Array} bytes */
-export const hexOf = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** @param {bigint | string} mutez */
 export const tez = (mutez) => `${String(mutez).padStart(7, "0").replace(/\d{6}$/, ".$&").replace(/\.?0*$/, "")} tez`;
@@ -12,15 +11,8 @@ export const tez = (mutez) => `${String(mutez).padStart(7, "0").replace(/\d{6}$/
 /** @param {{ amount?: bigint | string, token?: string | null }} funds in mutez, or in the token's smallest unit */
 export const fundsText = ({ amount = 0n, token }) => (token ? shorten(`${amount} of ${token}`) : tez(amount));
 
-/** @param {string} amount in tez with at most six decimals, or of a token @param {string} token */
-export function unitsOf(amount, token) {
-  const [whole, fraction = ""] = amount.split(".");
-  if (token && fraction) throw new Error("A token's amount is a whole number of its smallest unit.");
-  return BigInt(token ? whole : whole + fraction.padEnd(6, "0"));
-}
-
 /** @param {string} text */
-const shorten = (text) => text.replace(/\b(tz\d|KT1|0x|ticket:)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
+export const shorten = (text) => text.replace(/\b(tz\d|KT1|0x|ticket:)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
 
 let messages = 0;
 
@@ -33,16 +25,40 @@ export function say(text, isProblem = false) {
   return () => number === messages;
 }
 
+/** After a success it empties the amount, so that only a new entry pays again. Returns what `say` does.
+ * @param {string} action @param {import("dsn").Outcome | null} [outcome] none if the call has expired */
+export function sayResult(action, outcome) {
+  const named = shorten(action);
+  if (!outcome) return say(`Expired, and never applied: ${named}.`, true);
+  if (!wasApplied(outcome)) return say(`Failed: ${outcome.reason ?? outcome.cause} (${named}).`, true);
+  find("#amount").value = "";
+  return say(`Applied in pre-block ${outcome.preblock}: ${named}.`);
+}
+
+/** @param {string} status of the stream */
+export function showStatus(status) {
+  find("#offline").hidden = status !== "offline";
+}
+
+export function showOtherRollup() {
+  find("#other").hidden = false;
+  find("main").hidden = true;
+}
+
+export function clearActivity() {
+  find("#balance").textContent = "–";
+  find("#final").textContent = "Connecting…";
+  find("#tokens").hidden = true;
+  find("#activity").replaceChildren();
+}
+
 /** @param {string} name @param {string} address @param {string[]} others */
 export function showAccount(name, address, others) {
   for (const button of document.querySelectorAll("nav button")) {
     button.ariaPressed = String(button.matches(`[data-wallet=${name}]`));
   }
   find("#address").textContent = address;
-  find("#balance").textContent = "–";
-  find("#tokens").hidden = true;
-  find("#accounts").replaceChildren(...others.map((other) => new Option("A key of this page, lost at a reload", other)));
-  find("#activity").replaceChildren();
+  find("#accounts").replaceChildren(...others.map((other) => new Option("A throw-away key of this page", other)));
 }
 
 /** @param {boolean} isConnected to a Tezos wallet */
@@ -53,12 +69,13 @@ export function showConnection(isConnected) {
 }
 
 /** @param {import("dsn").Info} info */
-export function showAnnouncements({ announcements }) {
+export function showAnnouncements({ announcements, halt }) {
   const lines = (announcements ?? []).map(({ kind, state, seconds_left }) =>
     `The committee has announced ${kind === "kernel" ? "a new kernel" : "new settings"}, which could take all funds. ` +
     (state === "notice"
       ? `If you do not trust it, your withdrawal must be final by ${new Date(Date.now() + 1000 * seconds_left).toLocaleString()}.`
       : "Its notice has ended, so new deposits and withdrawals depend on it."));
+  if (halt) lines.unshift("The rollup is halted, and runs no payment. Do not deposit.");
   find("#announced").textContent = lines.join("\n");
   find("#announced").hidden = lines.length === 0;
 }
@@ -116,8 +133,12 @@ const PAYOUTS = {
   paid: "The withdrawal is paid.",
 };
 
-/** @param {HTMLElement} row @param {keyof PAYOUTS | null} status null without a withdrawal */
+/** A row that is paid stays so.
+ * @param {HTMLElement} row @param {keyof PAYOUTS | null} status null without a withdrawal */
 export function showPayout(row, status) {
+  if (row.dataset.payout === "paid") return;
+  row.dataset.payout = status ?? "";
+  find("button", row).hidden = status !== "executable" && status !== "executed";
   find(".payout", row).textContent = status && PAYOUTS[status];
   find(".payout", row).hidden = !status;
 }
