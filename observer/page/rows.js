@@ -12,7 +12,7 @@ import {make} from './text.js';
  * @typedef {{name: string, key: Field[], value: Field[], rows: ?number}} Table
  * @typedef {string | number | boolean} Value
  * @typedef {{key: Record<string, Value>, value: Record<string, Value>}} Row
- * @typedef {{preblock: number, rows: Row[], next: ?string}} Page
+ * @typedef {{preblock: number, rows: Row[], cursor: ?string}} Page
  * @typedef {import('./parts.js').Part} Part
  */
 
@@ -67,13 +67,13 @@ export function rowTable(declared, rows, omitted = 0) {
  * @param {string} account
  * @param {Page} page
  */
-function holding(declared, account, {rows, next}) {
+function holding(declared, account, {rows, cursor}) {
   const path = tablePath(declared.name, {prefix: JSON.stringify([account])}), {key, value} = declared;
   const values = cells(value, rows[0].value, false);
   return make('li', {}, make('h3', {}, link(path, declared.name)),
     key.length > 1 ? rowTable(declared, rows, 1) :
     value.length ? fields(value.map(({name}, i) => [name, values[i]])) : note('The account is in this set.'),
-    next === null ? '' : note(link(path, 'All its rows')));
+    cursor === null ? '' : note(link(path, 'All its rows')));
 }
 
 /**

@@ -140,7 +140,7 @@ async function rowsOf(declared, view, cursor) {
   const {name, key} = declared, {prefix, start, order, final} = view;
   /** @param {?string} text */
   const bound = text => text && JSON.stringify(typedIn(text).map((one, i) => forApi(one, key[i])));
-  const {preblock, rows, next} = await askRows(name,
+  const {preblock, rows, cursor: next} = await askRows(name,
     {prefix: bound(prefix), [order === 'desc' ? 'to' : 'from']: bound(start), order, final, cursor, limit: PAGE});
   return [rows.length ? rowTable(declared, rows) : note(prefix || start || cursor ? 'No row has such a key.' : 'The table is empty.'),
     buttons({First: cursor !== null && tablePath(name, view), Next: next && tablePath(name, {...view, cursor: next})}),
