@@ -282,6 +282,8 @@ def switch_accounts(visit, pictures):
     visit.sees_balance(Decimal(0))
     visit.submit("deposit", "5")
     visit.sees("#message", "gave no valid signature.*smart-contract wallet")
+    log = visit.browser.log()
+    check(len(log) == 1 and "EIP-1271" in log[0]["message"], f"expected only that error in the console: {log}")
     visit.browser.picture(pictures / "payments-contract-wallet.png")
     visit.sees("#address", switch("first"))
     step("the page follows the wallet's account, and refuses one that cannot sign")

@@ -5,6 +5,7 @@ import base64
 import json
 import os
 import shutil
+import time
 import urllib.error
 import urllib.request
 
@@ -91,10 +92,15 @@ class Browser:
         self.ask("POST", f"/element/{self.element(selector)}/click")
 
     def double_click(self, selector, pause_ms=150):
-        click = [{"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
-        self.point(selector)
-        self.ask("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [
-            *click, {"type": "pause", "duration": pause_ms}, *click]}]})
+        """WebDriver counts clicks by the time between them, so on a busy machine it would make two single ones."""
+        x, y = self.run("""const target = document.querySelector(arguments[0]);
+            target.scrollIntoView({block: 'center', behavior: 'instant'});
+            const {x, y, width, height} = target.getBoundingClientRect();
+            return [x + width / 2, y + height / 2];""", selector)
+        for count in 1, 2:
+            for kind in "mousePressed", "mouseReleased":
+                self.command("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
+            time.sleep(pause_ms / 1000)
 
     def fill(self, selector, text):
         field = f"/element/{self.element(selector)}"
