@@ -109,7 +109,8 @@ static uint64_t timestamp_of(const struct running *running, uint64_t index)
     return (uint64_t)timestamp;
 }
 
-/* Waits until the observer has a pre-block of the present time. `ret_index` is 0 if a governance has stopped the committee. */
+/* Waits until the observer has a pre-block of the present time. `ret_index` is 0 if a governance has stopped the committee, and with
+ * ERR_MISSING, which is as of wake_order. */
 static enum status make_preblock(uint64_t *ret_index,
                                  const struct running *running,
                                  struct error_line *error)
@@ -121,6 +122,7 @@ static enum status make_preblock(uint64_t *ret_index,
     for (*ret_index = 0; status == OK; status = running->pause(running->context, error)) {
         const enum status ordered = *ret_index == 0 ? wake_order(ret_index, running, &reason) : OK;
 
+        if (ordered == ERR_MISSING) return ordered;
         if (ordered != OK && running->plan->governance[0] != '\0') return OK;
         if (ordered == ERR_CONFIG) return error_line_set(error, ERR_IO, "%s", reason.text);
         const uint64_t timestamp = *ret_index == 0 ? 0 : timestamp_of(running, *ret_index);
@@ -249,6 +251,10 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
     config_format_duration(duration, seconds * SECOND_US);
     log_info("dev: advanced by %s to %s", duration, advance_time_text(time));
     status = make_preblock(&index, running, &reason);
+    if (status == ERR_MISSING) {
+        (void)snprintf(place, sizeof place, "without a pre-block, which this kernel would notice");
+        status = OK;
+    }
     if (status == OK && index > 0) status = await_timers(&progress, &index, running, &reason);
     if (status != OK)
         return error_line_set(line, status, "advanced by %s, but the timers may not have run: %s",

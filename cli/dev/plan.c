@@ -85,7 +85,7 @@ const struct config_program plan_program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-enum kernel_kind { KERNEL_OTHER, KERNEL_BARE, KERNEL_WRAPPED };
+enum kernel_kind { KERNEL_OTHER, KERNEL_OF_APPLICATION, KERNEL_BARE, KERNEL_WRAPPED };
 
 static enum kernel_kind find_kind(const struct plan *plan)
 {
@@ -96,9 +96,10 @@ static enum kernel_kind find_kind(const struct plan *plan)
     if (plan->kernel_state.count > 0 || kernel_file_read(&data, &len, plan->kernel, &ignored) != OK)
         return KERNEL_OTHER;
     const struct bytes wasm = {data, len};
-    const enum kernel_kind kind = pack_is_wrapped(wasm)   ? KERNEL_WRAPPED
-                                  : pack_is_foreign(wasm) ? KERNEL_BARE
-                                                          : KERNEL_OTHER;
+    const enum kernel_kind kind = pack_is_wrapped(wasm)                  ? KERNEL_WRAPPED
+                                  : pack_is_foreign(wasm)                ? KERNEL_BARE
+                                  : kernel_has(wasm, KERNEL_APPLICATION) ? KERNEL_OF_APPLICATION
+                                                                         : KERNEL_OTHER;
     free(data);
     return kind;
 }
@@ -160,7 +161,14 @@ enum status plan_check_flags(const struct plan *plan, char *const *argv, struct 
 
 bool plan_has_guest(const struct plan *plan)
 {
-    return find_kind(plan) != KERNEL_OTHER;
+    const enum kernel_kind kind = find_kind(plan);
+
+    return kind == KERNEL_BARE || kind == KERNEL_WRAPPED;
+}
+
+bool plan_has_application(const struct plan *plan)
+{
+    return find_kind(plan) == KERNEL_OF_APPLICATION;
 }
 
 static uint32_t node_port(const struct plan *plan, uint32_t node, enum node_port port)

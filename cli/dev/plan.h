@@ -53,6 +53,9 @@ enum status plan_check_flags(const struct plan *plan, char *const *argv, struct 
 /* True if --kernel is wrapped, or will be. */
 bool plan_has_guest(const struct plan *plan);
 
+/* True if --kernel is built around an application (rollup-kernel/application/application.h). */
+bool plan_has_application(const struct plan *plan);
+
 /* ERR_IO with a line that names a busy port and the way out. ERR_CONFIG as of workspace_check_port_base. */
 enum status plan_check_ports(const struct plan *plan,
                              const struct workspace *workspace,

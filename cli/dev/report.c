@@ -5,7 +5,6 @@
 
 #include "cli/dev/outcome_lines.h"
 #include "cli/dev/reload.h"
-#include "cli/dev/wake.h"
 #include "common/json_fields.h"
 #include "common/log.h"
 
@@ -186,7 +185,6 @@ static void end_replay(struct report *report)
 
 static void take_outcome(struct report *report, json_t *outcome)
 {
-    if (wake_is_outcome(outcome)) return;
     json_t *result =
         json_object_size(report->results) < REMEMBERED_MAX ? result_of(report, outcome) : NULL;
     char key[64];

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "clients/grpc/members/members.h"
-#include "common/json_fields.h"
 #include "common/wallet/wallet.h"
 #include "common/wrapped/wrapped.h"
 
@@ -51,21 +50,26 @@ static enum status submit(struct wake *wake, struct bytes transaction)
     return wake->index > 0 ? OK : wake->is_refused ? ERR_CONFIG : ERR_IO;
 }
 
-static bool is_wrapped(const struct running *running)
+/* Empty for any other kernel, which gives every transaction to its application. */
+static struct bytes unseen_transaction(const struct running *running)
 {
+    static const uint8_t empty_list[] = WRAPPED_LIST_PREFIX;
     struct error_line ignored; /* the file has the answer too, unless it is being replaced */
     json_t *rollup = ask(&running->sequencer, "/v1/rollup", NULL, &ignored);
     const bool has_guest = rollup != NULL ? json_is_true(json_object_get(rollup, "wrapped"))
                                           : plan_has_guest(running->plan);
+    const bool has_outcomes = json_is_true(json_object_get(rollup, "outcomes"));
 
     json_decref(rollup);
-    return has_guest;
+    if (has_guest) return (struct bytes){empty_list, WRAPPED_LIST_PREFIX_BYTES};
+    return text_view(has_outcomes || plan_has_application(running->plan) ? TIMERS_WAKEUP : "");
 }
 
 enum status wake_order(uint64_t *ret_index, const struct running *running, struct error_line *error)
 {
-    static const uint8_t empty_message[WRAPPED_LIST_PREFIX_BYTES + 2] = WRAPPED_LIST_PREFIX;
-    static const struct bytes list = {empty_message, sizeof empty_message};
+    const struct bytes transaction = unseen_transaction(running);
+
+    if (transaction.len == 0) return ERR_MISSING;
     struct wake *wake = calloc(1, sizeof *wake);
 
     CHECK(wake != NULL);
@@ -75,20 +79,10 @@ enum status wake_order(uint64_t *ret_index, const struct running *running, struc
     enum status status = handovers_load_network(&wake->network, running->workspace->committee_path,
                                                 running->plan->namespace, error);
 
-    if (status == OK) status = submit(wake, is_wrapped(running) ? list : text_view(TIMERS_WAKEUP));
+    if (status == OK) status = submit(wake, transaction);
     if (status == OK) *ret_index = wake->index;
     network_close(&wake->network);
     event_base_free(wake->base);
     free(wake);
-    return status;
-}
-
-bool wake_is_outcome(const json_t *outcome)
-{
-    struct digest hash;
-    char id[2 * sizeof hash + 1];
-
-    crypto_hash_one(&hash, TIMERS_WAKEUP, sizeof TIMERS_WAKEUP - 1);
-    hex_encode(id, hash.bytes, sizeof hash);
-    return json_has_text(outcome, "id", id) && json_has_text(outcome, "status", "refused");
+    return status == ERR_MISSING ? ERR_IO : status;
 }

@@ -72,7 +72,7 @@ void timers_save(void)
 
 bool timers_is_wakeup(struct bytes transaction)
 {
-    return application.timer != NULL && transaction.len == sizeof TIMERS_WAKEUP - 1 &&
+    return transaction.len == sizeof TIMERS_WAKEUP - 1 &&
            memcmp(transaction.data, TIMERS_WAKEUP, transaction.len) == 0;
 }
 

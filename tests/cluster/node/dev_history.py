@@ -111,13 +111,15 @@ def advance(author: Author, duration: str) -> int:
 
 
 def returns_to_an_advance(author: Author) -> None:
-    kept, before, lines = author.rollup("preblock"), author.run("dsn table balance"), author.log().count("refused")
+    kept, before = author.rollup("preblock"), author.run("dsn table balance")
     snapshot = advance(author, "1d")
     check(snapshot == kept + 1, "an advance without timers makes a pre-block")
+    outcomes = json.loads(answer_of(f"{author.url}/v1/outcomes?after={kept}"))["outcomes"]
+    check(outcomes == [], f"the application gets nothing: {outcomes}")
     author.call(f"pay 1 tez to {OTHER}")
     author.run(f"dsn advance 1d; dsn rewind {snapshot}")
     check(round((author.rollup("time_ms") / 1000 - time.time()) / DAY) == 1, "the time of the first advance")
-    check(author.run("dsn table balance") == before and author.log().count("refused") == lines, author.log())
+    check(author.run("dsn table balance") == before, author.log())
     author.run(f"dsn rewind {kept}")
     step("a rewind returns to the state just after an advance")
 
@@ -275,7 +277,7 @@ def wrapped(author: Author) -> None:
     _, (first, _) = finalize(author.url, b"today")
     advance(author, "1d")
     finalize(author.url, b"tomorrow")
-    check(author.on_l1("/count") == struct.pack("<I", 3), "the advance gives the guest one message")
+    check(author.on_l1("/count") == struct.pack("<I", 2), "the advance gives the guest no message")
     check(struct.unpack_from("<Q", author.on_l1("/dsn/wrapper"), 152)[0] > time.time() + DAY - 600, "the guest's time")
     author.run(f"dsn rewind {first}")
     finalize(author.url, b"again")

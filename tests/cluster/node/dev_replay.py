@@ -56,9 +56,10 @@ def long_history(author: Author) -> None:
     step("and a rewind")
 
     level = int(answer_of(author.node + "/global/block/head/level"))
-    submit(author, b"later")
+    newest = submit(author, b"later")
     check(int(answer_of(author.node + "/global/block/head/level")) <= level + 3, "L1 returns to its pace")
-    author.run("timeout 50 dsn advance 1h")
+    said = author.run("timeout 50 dsn advance 1h")
+    check("without a pre-block" in said and submit(author, b"last") == newest + 1, f"the log gets nothing: {said}")
     author.started[-1].stop()
     step("a new transaction does not hurry L1, and dsn advance does not wait for its block time")
 
