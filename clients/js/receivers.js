@@ -15,9 +15,15 @@ const ADDRESS = /^(0x[0-9a-fA-F]{40}|(tz[1-57a]|KT1).{33})$/;
 const NEAR_ADDRESS = /^(?=0x|tz[1-57a]|KT1|sr1).{30,50}$/;
 // No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 const KEY_ACCOUNT_CODE = /^0x(ef0100[0-9a-f]{40})?$/i;
-// Customary ones. Their text was chosen, so nobody has a key.
-const SPELLED_BURN_ADDRESSES = ["tz1burnburnburnburnburnburnburjAYjjX", "tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg",
-  "0xdead000000000000000042069420694206942069", `0x${"e".repeat(40)}`, `0x${"f".repeat(40)}`];
+// Written by scripts/fingerprints.py.
+const SPELLED_BURN_ADDRESSES = [
+  "tz1burnburnburnburnburnburnburjAYjjX",
+  "tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg",
+  "0xdead000000000000000042069420694206942069",
+  "0xeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee",
+  "0xffffffffffffffffffffffffffffffffffffffff",
+];
+// End of the burn addresses.
 
 /** @param {string} receiver @param {string} problem */
 const refuse = (receiver, problem) => new TypeError(`receiver ${receiver}: ${problem}`);

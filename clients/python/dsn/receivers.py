@@ -21,11 +21,15 @@ ADDRESS = re.compile("0x[0-9a-fA-F]{40}|(tz[1-57a]|KT1).{33}")
 NEAR_ADDRESS = re.compile("(?=0x|tz[1-57a]|KT1|sr1).{30,50}")
 # No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 KEY_ACCOUNT_CODE = re.compile("0x(ef0100[0-9a-f]{40})?")
-# Customary ones. Their text was chosen, so nobody has a key.
-SPELLED_BURN_ADDRESSES = [address_bytes("tz1burnburnburnburnburnburnburjAYjjX"),
-                          address_bytes("tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg"),
-                          address_bytes("0xdead000000000000000042069420694206942069"),
-                          address_bytes("0x" + "e" * 40), address_bytes("0x" + "f" * 40)]
+# Written by scripts/fingerprints.py.
+SPELLED_BURN_ADDRESSES = [
+    address_bytes("tz1burnburnburnburnburnburnburjAYjjX"),
+    address_bytes("tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg"),
+    address_bytes("0xdead000000000000000042069420694206942069"),
+    address_bytes("0xeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee"),
+    address_bytes("0xffffffffffffffffffffffffffffffffffffffff"),
+]
+# End of the burn addresses.
 
 
 def refuse(receiver: str, problem: str) -> ValueError:
