@@ -666,6 +666,7 @@ void http_api_close(struct http_api *api)
     name_lists_close(api);
     injections_close(api->injections);
     guest_levels_clear(&api->levels);
+    rows_kept_clear(&api->final_rows);
     http_server_close(api->server);
     json_rpc_close(api->rpc);
     free(api);

@@ -24,6 +24,7 @@ struct http_api {
     struct outcome_streams *streams;
     struct injections *injections;
     struct guest_levels levels;
+    struct rows_kept final_rows;
     LIST_HEAD(, name_list) lists; /* that are being written */
     uint32_t lists_count;
     uint32_t queries; /* of dry runs and statuses */

@@ -68,6 +68,7 @@ struct final_read {
     const uint8_t *address;
     uint64_t after;
     char block[ROLLUP_HASH_BYTES];
+    size_t lent_bytes;
 };
 
 static void end_final(struct final_read *read)
@@ -120,6 +121,9 @@ static void advance(struct final_read *read)
 
     do {
         if (read->answer(&read->state)) {
+            if (read->state.page.has_more)
+                rows_kept_replace(&read->state.api->final_rows, storage, read->block,
+                                  read->lent_bytes);
             end_final(read);
             return;
         }
@@ -156,6 +160,9 @@ static void on_final_index(void *context, const json_t *json, const char *failur
         return;
     }
     read->state.index = reader_u64_be(&reader);
+    if (http_query(read->state.request, "cursor") != NULL)
+        read->lent_bytes =
+            rows_kept_lend(&read->state.api->final_rows, &read->state.storage, read->block);
     if (read->state.index < read->after)
         fail_final(read, NULL, "the rollup node's finalized block went back");
     else

@@ -2,6 +2,7 @@
  *
  *   fields.h      keys and values as JSON, and keys from text
  *   storage.h     the state that a read sees, which can arrive value by value
+ *   kept.h        what one page of a final range leaves to the next
  *   scan.h        one row or a range, with the rows that have not moved from state_put yet
  *   cursor.h      where a range goes on, as text
  *   old_paths.h   rows that have moved, at the paths that they had */
@@ -10,6 +11,7 @@
 
 #include "sequencer/rows/cursor.h"
 #include "sequencer/rows/fields.h"
+#include "sequencer/rows/kept.h"
 #include "sequencer/rows/old_paths.h"
 #include "sequencer/rows/scan.h"
 #include "sequencer/rows/storage.h"

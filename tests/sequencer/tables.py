@@ -225,6 +225,34 @@ def final_reads_are_bounded(rollup: Rollup) -> None:
     step("a final read asks the rollup node for a bounded part")
 
 
+def pages_share_what_they_fetch(dev: Dev) -> None:
+    """L1 makes a level only when it is asked."""
+    rollup = Rollup(dev.url)
+
+    def is_final() -> bool:
+        request(f"http://127.0.0.1:{dev.base + 3}/admin/advance?seconds=0", {})
+        return bool(rollup.get("/v1/tables", final="true", after=0)["preblock"] >= rollup.index)
+
+    def write(points: bytes) -> None:
+        rollup.write({"/tables": LIST, **{f"{OLD}/{stored(('a', rank)).hex()}": points for rank in range(200)}})
+        until(is_final, 120, "the rows are final")
+
+    def page(**query: object) -> list[int]:
+        return [row["value"]["points"] for row in rollup.get("/v1/tables/score", final="true", **query)["rows"]]
+
+    def has_kept_the_first_page() -> bool:
+        check(len(page(limit=1000)) < 150, "a page fetches a bounded part")
+        return page(limit=1000, cursor=cursor) == [1] * 199
+
+    write(b"\0\1")
+    cursor = rollup.get("/v1/tables/score", limit=1)["cursor"]
+    until(has_kept_the_first_page, 120, "a later page of the same block does not fetch the same values again")
+    write(b"\0\2")
+    check(page(limit=50, cursor=cursor) == [2] * 50, "a page of a later block has its values")
+    dev.stop()
+    step("the pages of a final range share the values of their block")
+
+
 def a_final_page_has_one_block(rollup: Rollup) -> None:
     def write(points: int) -> None:
         writer.write({f"{OLD}/{stored(('a', rank)).hex()}": points.to_bytes(2, "big") for rank in range(100)})
@@ -430,11 +458,15 @@ def dsn_table_in_a_terminal(dsn: Command) -> None:
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
-    dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
-              "--nodes", "1", "--block-time", "100ms",
-              "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm")
-    clusters.append(dev)
-    rollup = Rollup(dev.ready().url)
+    def start(name: str, block_time: str) -> Dev:
+        clusters.append(dev := Dev([args.build / "cli/dsn"], directory / f"{name}.log", "--data-dir", directory / name,
+                                   "--nodes", "1", "--block-time", block_time,
+                                   "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm"))
+        return dev.ready()
+
+    pages_share_what_they_fetch(start("slow", "1m"))
+    dev = start("dev", "100ms")
+    rollup = Rollup(dev.url)
     sizes = [(300, 150), (200, 0), (0, 60), (0, 0), (3, 2), (500, 10)]
     for seed, (paged, old) in enumerate(short_or_full(sizes[:2], sizes * 2)):
         against_the_model(rollup, seed, paged, old)
