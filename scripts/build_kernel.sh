@@ -11,6 +11,8 @@
 #
 # APPLICATION may also be a library, FILE.a. WALLETS and STEP_LIMIT are as in its Makefile.
 #
+# With KERNEL_DRAFT=1 an application's kernel is optimized less, and gets the section dsn-draft, which keeps it out of real rollups.
+#
 # With OBJECTS=DIRECTORY what did not change since the last time is not compiled again.
 #
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
@@ -74,6 +76,8 @@ kernel_file=${KERNEL:+$(realpath "$KERNEL")}
 [ -z "$application" ] || : "${mode:=application}"
 [ -z "$kernel_file" ] || : "${mode:=custom}"
 : "${mode:=plain}"
+draft=
+[ "$mode/${KERNEL_DRAFT:-}" != application/1 ] || draft=draft
 
 # The order of the sources decides the kernel's bytes. `format` and the curves come before these, without `defines`, so
 # that all modes share their objects.
@@ -107,7 +111,7 @@ publish() { cp "$1" "$2.$$" && mv "$2.$$" "$2"; } # other builds may be reading 
 
 built=
 if [ -n "${BUILT_KERNELS:-}" ]; then
-    settings="$mode,$application,$kernel_file,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
+    settings="$mode$draft,$application,$kernel_file,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
     built=$BUILT_KERNELS/$(echo "$settings" | sha256sum | cut -c -64)
     if is_fresh "$built"; then
         cp "$built" "$output"
@@ -326,8 +330,10 @@ WAT
 link() { run_linker $memory $objects "$@"; }
 link --strip-all -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
+level=-Oz
+[ -z "$draft" ] || level=-O1
 # Conversions of floats pass here, so that the check below can name the problem.
-wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused $small_passes \
+wasm-opt $level --mvp-features --enable-nontrapping-float-to-int --low-memory-unused $small_passes \
     "$work/linked.wasm" -o "$work/kernel.wasm"
 # The step counter prices stack frames, so nothing may inline functions after it.
 if [ $mode = application ]; then
@@ -348,11 +354,12 @@ fi
 if [ $mode != custom ] || llvm-nm --undefined-only "$kept/kernel.o" | grep -qw dsn_open; then
     declare_features "$work/kernel.wasm"
 fi
+[ -z "$draft" ] || printf '\0\12\11dsn-draft' >>"$work/kernel.wasm"
 is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"
 keep_built
 size=$(wc -c <"$output")
-echo "kernel.wasm: $size bytes"
+echo "kernel.wasm: $size bytes${draft:+, a draft for dsn dev}"
 # Only a warning, because an installer can originate a kernel of any size.
 limit=$(sed -n 's/^#define BATCH_BYTES_MAX \([0-9]*\)u$/\1/p' common/format/limits.h)
 [ "$size" -le "$limit" ] ||

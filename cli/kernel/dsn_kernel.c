@@ -10,6 +10,7 @@
 #include "cli/committee/for_sale.h"
 #include "cli/dsn.h"
 #include "cli/kernel/kernel_warn.h"
+#include "cli/kernel/next_kernel.h"
 #include "cli/output.h"
 #include "common/config/config.h"
 #include "common/config/fields.h"
@@ -443,6 +444,7 @@ static enum status pack(const struct pack_settings *settings,
     (void)snprintf(path, sizeof path, "%s", settings->kernel);
     if (path[0] == '\0') find_kernel(path, sizeof path);
     if (status == OK) status = kernel_file_read(&wasm, &len, path, error);
+    if (status == OK) status = next_kernel_check_no_draft((struct bytes){wasm, len}, path, error);
     if (status == OK) status = set_kernel(&config, settings, (struct bytes){wasm, len}, error);
     if (status == OK)
         status = set_governance(&config, settings->governance, (struct bytes){wasm, len}, error);

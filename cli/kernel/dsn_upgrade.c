@@ -205,6 +205,7 @@ static enum status read_kernel(struct kernel *ret_kernel,
         return error_line_set(
             error, ERR_CONFIG,
             "--kernel: %s: expected WebAssembly that exports kernel_run and a memory", path);
+    if (next_kernel_check_no_draft(view_of(ret_kernel), path, error) != OK) return ERR_CONFIG;
     if (flags->without_undo) next_kernel_declare(&ret_kernel->data, &ret_kernel->len);
     if (next_kernel_check_size(view_of(ret_kernel), path, error) != OK) return ERR_CONFIG;
     return flags->force ? OK : kernel_check_loads(path, view_of(ret_kernel), error);

@@ -35,3 +35,13 @@ enum status next_kernel_check_size(struct bytes wasm, const char *path, struct e
                           "--kernel: %s: has %zu bytes, but an upgrade has at most %u", path,
                           wasm.len, UPGRADE_BYTES_MAX);
 }
+
+enum status next_kernel_check_no_draft(struct bytes wasm,
+                                       const char *path,
+                                       struct error_line *error)
+{
+    if (kernel_custom_section(wasm, "\011dsn-draft").len == 0) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--kernel: %s: is a draft, which is only for dsn dev; build it with make",
+                          path);
+}

@@ -36,4 +36,9 @@ bool next_kernel_is_without_undo(struct bytes wasm);
 /* ERR_CONFIG with a line if an upgrade cannot carry so many bytes. */
 enum status next_kernel_check_size(struct bytes wasm, const char *path, struct error_line *error);
 
+/* ERR_CONFIG with a line for the file of `make draft`, whose bytes nobody else would build. */
+enum status next_kernel_check_no_draft(struct bytes wasm,
+                                       const char *path,
+                                       struct error_line *error);
+
 #endif

@@ -2,6 +2,7 @@
 # says where DSN is and includes this.
 #
 #   make        build/kernel.wasm: the kernel with this application
+#   make draft  the same file sooner, but only for `make run`: `dsn kernel pack` and `dsn upgrade` refuse it
 #   make test   its tests, natively; those in C under sanitizers
 #   make run    a rollup of its own, http://127.0.0.1:$(PORT), with the state ahead of L1. Each `make` beside it puts the new
 #               application in: it gets all transactions again, from the first on. `make clean` forgets them
@@ -31,9 +32,10 @@ WALLETS ?= tz1
 headers := Makefile $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/common/tables/* $(DSN)/common/wallet/* $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
 kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/*/* $(DSN)/scripts/kernel_*)
 testing := $(BUILD)/rollup-kernel/application/libapplication_testing.a
-build_kernel = WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT) OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
+is_draft := $(if $(filter draft,$(MAKECMDGOALS)),1)
+build_kernel = KERNEL_DRAFT=$(is_draft) WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT) OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
 
-.PHONY: test run clean
+.PHONY: draft test run clean
 ifeq ($(wildcard Cargo.toml),)
 build/kernel.wasm: application.c $(headers) $(kernel)
 	@mkdir -p build/objects
@@ -106,13 +108,15 @@ cargo-settings:
 	@printf 'cargo:rerun-if-env-changed=%s\n' BUILD WALLETS STEP_LIMIT
 endif
 
+draft: build/kernel.wasm
+
 run: build/kernel.wasm
 	@$(call program,cli/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
 		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
 
 # Settings on the command line must rebuild the kernel too.
-settings := build/settings-$(shell echo $(WALLETS) $(STEP_LIMIT) | tr ' ' -)
+settings := build/settings-$(shell echo $(WALLETS) $(STEP_LIMIT) $(if $(is_draft),draft) | tr ' ' -)
 build/kernel.wasm: $(settings)
 $(settings):
 	@mkdir -p build && rm -f build/settings-* && touch $@

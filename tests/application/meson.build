@@ -42,7 +42,7 @@ if get_option('b_sanitize') == 'none'
       depends: application_testing, suite: ['kernel', name == 'chosen' ? 'ci' : 'full'], timeout: 900)
   endforeach
   test('application_rebuild', find_program('rebuild.py'), args: ['--build', meson.project_build_root()],
-    depends: libsodium_source, suite: ['kernel', 'ci'], timeout: 600)
+    depends: [dsn_tool, libsodium_source], suite: ['kernel', 'ci'], timeout: 600)
 endif
 
 test('application_rust_parity', find_program('rust_parity.py'), suite: ['lint', 'ci'])

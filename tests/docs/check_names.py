@@ -98,7 +98,7 @@ def monitoring():
 def targets():
     """Every target that a page names is one that `make help-all` lists."""
     exist = set(re.findall(r"^([a-z0-9-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
-    exist.add("run")  # of an application's Makefile
+    exist |= {"draft", "run"}  # of an application's Makefile
     for page in PAGES:
         for name in sorted(set(re.findall(r"(?:`|^    |&& |; )make ([a-z0-9-]+)", read(page), re.MULTILINE)) - exist):
             findings.append(f"{page.relative_to(ROOT)}: there is no target make {name}")
