@@ -5,6 +5,7 @@
 export PATH := $(CURDIR)/build/tools/bin:$(PATH)
 
 BUILD := build/release
+$(if $(word 2,$(BUILD)),$(error BUILD: '$(BUILD)': the kernel's build needs a path without spaces))
 ENDPOINT ?= http://127.0.0.1:64011
 TX_ENDPOINT ?= http://127.0.0.1:64012
 FROM_ID ?= 0
@@ -97,7 +98,7 @@ test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manu
 .PHONY: run-evm test-evm bench-evm
 run-evm: programs ## the EVM example on `dsn dev`, with funded accounts; Ctrl-C stops it (RPC_PORT=8545)
 	@CARGO_TARGET_DIR="$${CARGO_TARGET_DIR:-$(CURDIR)/build/evm-target}" DATA_DIR="$${DATA_DIR:-$(CURDIR)/build/evm-run}" \
-		$(MAKE) --no-print-directory -C examples/evm run BUILD=$(abspath $(BUILD))
+		$(MAKE) --no-print-directory -C examples/evm run BUILD=$(abspath $(patsubst ~/%,$(HOME)/%,$(BUILD)))
 
 test-evm: setup programs ## the EVM example with Foundry, viem, ethers and Hardhat, and against anvil (ARGS="differential --seeds 2 3")
 	@PYTHONPATH=. python3 examples/evm/tests/run.py --build $(BUILD) $(ARGS)

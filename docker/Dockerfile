@@ -25,7 +25,7 @@ RUN useradd --uid 10001 --home-dir /data --no-create-home --shell /usr/sbin/nolo
     && rm -rf /var/lib/apt/lists/* /tmp/dsn_*.deb \
     && ln -s /usr/bin/dsn /usr/bin/dsn-* /usr/local/bin/ \
     && ln -s /usr/share/dsn /usr/local/share/
-COPY docker/healthcheck.sh docker/make-network.sh docker/run-node.sh /usr/local/bin/
+COPY docker/healthcheck.sh docker/make-network.sh docker/run-node.sh docker/settings.sh /usr/local/bin/
 USER dsn
 WORKDIR /data
 # The node of this container says where its HTTP is; compose.yml sets both for each.

@@ -1,6 +1,9 @@
 #!/bin/sh
 # The image's health check: READY_URL answers. In a node's container (ID is set) a call must also pass the proxy.
 set -eu
+# shellcheck source=/dev/null
+. "$(dirname "$0")/settings.sh"
+trim_settings READY_URL ID PORT_BASE
 
 curl -fsSk -o /dev/null "$READY_URL"
 [ -n "${ID:-}" ] || exit 0

@@ -11,6 +11,10 @@
 #
 # NODES (7), HOST (172.30.64.1{n}; {n} is the node's number), UID of the nodes' user (10001).
 set -eu
+# shellcheck source=/dev/null
+. "$(dirname "$0")/settings.sh"
+trim_settings NODES HOST NODE_UID
+check_paths SHARED KEYS SHARE
 
 nodes=${NODES:-7}
 host=${HOST:-172.30.64.1{n\}}

@@ -6,6 +6,10 @@
 #
 #   docker compose run node-3 run-node.sh --rollup-node-url http://172.30.64.31:8932 --rejoin
 set -eu
+# shellcheck source=/dev/null
+. "$(dirname "$0")/settings.sh"
+trim_settings ID PORT_BASE
+check_paths COMMITTEE DATA KEYS
 
 id=${ID:?run-node: set ID to the number of the node, from 1}
 base=$((${PORT_BASE:-64000} + 10 * id))

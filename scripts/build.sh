@@ -19,6 +19,7 @@ if [[ $PWD == *[[:space:]]* ]]; then
     exit 2
 fi
 tools=${CONDA_TOOLS:-$PWD/build/tools}
+[[ $tools != \~/* ]] || tools=$HOME${tools:1}
 [ ! -d "$tools" ] || PATH=$tools/bin:$PATH
 
 # The conda environment of the compiler, if it has one. Objects of one set of tools do not link with those of another.

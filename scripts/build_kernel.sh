@@ -102,8 +102,10 @@ kept=${OBJECTS:+$(realpath "$OBJECTS")}
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-kept=${kept:-$work}
-shared=${BUILT_KERNELS:-$kept}
+shared=${BUILT_KERNELS:-${kept:-$work}}
+# Lists of files are split at spaces, so what lies in the user's folders gets a name in `work`.
+ln -s "${kept:-$work}" "$work/kept"
+kept=$work/kept
 newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/tables/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
 # shellcheck disable=SC3013 # every sh has -nt
 is_fresh() { [ "$1" -nt "$newest" ]; }
@@ -214,7 +216,8 @@ if [ $mode = application ]; then
         wasm-ld --relocatable --whole-archive "$application" -o "$work/application.o"
         objects="$objects $work/application.o"
     else
-        objects="$objects $application"
+        ln -s "$application" "$work/application.a"
+        objects="$objects $work/application.a"
     fi
     compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
     memory="-z stack-size=98304 --export=__heap_base --export=sandbox.layout --export=sandbox.data_begin
@@ -266,12 +269,13 @@ if [ $mode = application ]; then
         merge_ours
         roots=$(sed 's/^/--undefined=/' "$work/used")
         run_linker --allow-undefined --export=sandbox.layout $roots --save-temps $primitives "$work/ours.o" -o "$work/ours"
-        find "$kept" -name 'code_*.o' -mtime +0 -delete
+        find "$kept/" -name 'code_*.o' -mtime +0 -delete
         publish "$work/ours.lto.o" "$code"
     fi
     # Rust's library has its own memcpy and kin, which the linker takes unless it has seen ours.
     [ "${application%.a}" != "$application" ] || primitives=
-    objects="$primitives $theirs $code"
+    ln -s "$(realpath "$code")" "$work/code.o"
+    objects="$primitives $theirs $work/code.o"
 elif [ -n "$kernel_file" ]; then
     find_public
     merge_ours

@@ -16,6 +16,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 self=$PWD/scripts/$(basename "$0")
 WORK=${WORK:-$PWD/build/check-docker}
+[[ $WORK != \~/* ]] || WORK=$HOME${WORK:1}
 
 need() {
     local tool

@@ -6,6 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build=${DIST_BUILD:-build/pinned}
+[[ $build != \~/* ]] || build=$HOME${build:1}
 out=build/dist
 
 environment=$(scripts/setup/conda.sh build)

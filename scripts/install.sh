@@ -4,13 +4,14 @@
 # Only dsn.pc depends on the prefix, so BUILD is not configured again. A build with conda-forge's tools also
 # gets their libraries, because that environment is only a cache. --licences adds the licences of those.
 set -euo pipefail
-if [ $# -lt 2 ] || [[ $2 != /* ]]; then
-    echo "install: PREFIX '${2:-}': expected an absolute path" >&2
+build=${1:-} prefix=${2:-}
+[[ $prefix != \~/* ]] || prefix=$HOME${prefix:1} # make does not expand it
+if [[ $prefix != /* ]]; then
+    echo "install: PREFIX '$prefix': expected an absolute path" >&2
     exit 2
 fi
-build=$1 prefix=$2
 target=${DESTDIR:-}$prefix
-[[ $target != \~/* ]] || target=$HOME${target:1} # make does not expand it
+[[ $target != \~/* ]] || target=$HOME${target:1}
 environment=$(cat "$build/conda-environment" 2>/dev/null) || true
 PATH=${environment:+$environment/bin:}$PATH
 umask 022

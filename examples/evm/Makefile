@@ -6,9 +6,12 @@
 # DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk. With the SDK, the Rust on PATH must be recent
 # and have the target wasm32-unknown-unknown.
 DSN := ../..
+# No shell expands ~/ after make's =, or between quotes.
+at_home = $(subst <>,,$(subst <>~/,$(HOME)/,<>$(1)))
+override DSN := $(call at_home,$(DSN))
 ifneq ($(wildcard $(DSN)/meson.build),)
 BUILD ?= $(DSN)/build/release
-dsn := $(BUILD)/cli/dsn
+dsn := $(call at_home,$(BUILD))/cli/dsn
 choose_rust := rust=$$(scripts/rust.sh) && export PATH="$$rust:$$PATH" &&
 else
 dsn := $(DSN)/../../../bin/dsn
@@ -20,7 +23,8 @@ PORT_BASE ?= 64000
 PORT ?= 8080
 ROLLUP_PORT ?= 8932
 DATA_DIR ?= build/run
-export CARGO_TARGET_DIR ?= build/cargo
+override CARGO_TARGET_DIR := $(call at_home,$(or $(CARGO_TARGET_DIR),build/cargo))
+export CARGO_TARGET_DIR
 
 # `dsn dev` starts the chain anew when the kernel's file changes, so an equal file stays.
 update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1)" $(2).$$$$ && mv $(2).$$$$ $(2); }

@@ -3,7 +3,22 @@
 # What `make run` does after the build: runs `dsn dev` and the gateway, until Ctrl-C or until one of them exits.
 set -euo pipefail
 [ $# -eq 6 ] || { sed -n '2s/^# /usage: /p' "$0" >&2; exit 2; }
-dsn=$1 data=$2 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6 setup=${SETUP_FILE:-setup.yaml}
+
+# Prints the PATH of a variable NAME as `dsn` would read it, because this script uses it first.
+meant() {
+    local path=${2%$'\r'}
+    case $path in
+    \~ | \~/*) path=$HOME${path:1} ;;
+    [~\$\"\']* | "")
+        echo "run: $1: expected a path that begins with no ~NAME, variable or quote, got '$path'" >&2
+        exit 2
+        ;;
+    esac
+    printf %s "$path"
+}
+dsn=$1 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6
+data=$(meant DATA_DIR "$2")
+setup=$(meant SETUP_FILE "${SETUP_FILE:-setup.yaml}")
 [ -x "$dsn" ] || { echo "run: $dsn does not exist; run \`make programs\` in DSN's folder" >&2; exit 2; }
 
 started=() joined=

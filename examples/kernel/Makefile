@@ -2,6 +2,7 @@
 # make run: a rollup with it, and a network in front
 DSN := ../..
 BUILD ?= $(DSN)/build/release
+override BUILD := $(patsubst ~/%,$(HOME)/%,$(BUILD))
 PORT ?= 8080
 LANGUAGE ?= c
 library := $(BUILD)/rollup-kernel/libdsn_kernel.a

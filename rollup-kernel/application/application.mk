@@ -15,8 +15,11 @@
 # `make run` is `dsn dev`, whose page and API are on PORT_BASE.
 #
 # DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk.
+override DSN := $(patsubst ~/%,$(HOME)/%,$(DSN))
 ifneq ($(wildcard $(DSN)/meson.build),)
 BUILD ?= $(DSN)/build/release
+override BUILD := $(patsubst ~/%,$(HOME)/%,$(BUILD))
+$(if $(word 2,$(BUILD)),$(error BUILD: '$(BUILD)': the kernel's build needs a path without spaces))
 program = $(BUILD)/$(1)
 else
 override BUILD := $(DSN)
@@ -111,7 +114,7 @@ endif
 draft: build/kernel.wasm
 
 run: build/kernel.wasm
-	@$(call program,cli/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
+	@$(call program,cli/dsn) dev --kernel $(if $(UPGRADE_FROM),"$(UPGRADE_FROM)" --upgrade-to) $< \
 		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
 

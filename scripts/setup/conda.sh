@@ -14,7 +14,7 @@ fail() {
 
 stamp() { cksum <"conda-$1.txt" | cut -d ' ' -f 1; }
 cache=${DSN_CACHE:-${HOME:-$PWD/../../build}/.cache/dsn}
-case $cache in /*) ;; *) fail "DSN_CACHE=$cache: expected an absolute path" ;; esac
+case $cache in /*) ;; \~/*) cache=$HOME${cache#\~} ;; *) fail "DSN_CACHE=$cache: expected an absolute path" ;; esac
 [ ! -d "$cache" ] || cache=$(cd "$cache" && pwd -P)
 
 # A stamp holds the environment's path, because a copy at another path does not work.

@@ -33,7 +33,7 @@ def make(build: pathlib.Path, folder: pathlib.Path, source: str, *settings: str)
     (folder / "application.c").write_text(source)
     (mark := folder / "linked").unlink(missing_ok=True)
     (folder / "build/kernel.wasm").unlink(missing_ok=True)
-    (tool := folder / "tools/llvm-link").write_text(f'#!/bin/sh\n: >{mark}\nexec {shutil.which("llvm-link")} "$@"\n')
+    (tool := folder / "tools/llvm-link").write_text(f'#!/bin/sh\n: >"{mark}"\nexec {shutil.which("llvm-link")} "$@"\n')
     tool.chmod(0o755)
     return run_make(build, folder, *settings), mark.exists()
 
@@ -44,24 +44,25 @@ def drafts(build: pathlib.Path, folder: pathlib.Path, reproducible: bytes) -> No
 
     check(run_make(build, folder, "draft") != reproducible, "a draft has other bytes")
     dsn("committee", "new", "--nodes", "1", "--dir", "net").check_returncode()
-    files = "--kernel", "build/kernel.wasm", "--committee", "net/committee.json", "--output", "out"
-    for command in ("kernel", "pack"), ("upgrade", "propose", "--rollup", ROLLUP, "--number", "1"):
+    files = "--kernel", "build/kernel.wasm", "--output", "out"
+    pack = "kernel", "pack", "--committee", "net/committee.json"
+    for command in pack, ("upgrade", "propose", "--rollup", ROLLUP, "--until", "9000000"):
         done = dsn(*command, *files)
         check(done.returncode == 2 and "is a draft" in done.stderr, f"{done}")
     check(run_make(build, folder) == reproducible, "make replaces a draft, also without an edit")
-    dsn("kernel", "pack", *files).check_returncode()
+    dsn(*pack, *files).check_returncode()
     step("a draft is never taken for the reproducible kernel")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, _: list[object]) -> None:
-    first, _has_compiled = make(args.build, directory / "edited", SOURCE)
-    edited, has_compiled = make(args.build, directory / "edited", EDITED)
+    first, _has_compiled = make(args.build, directory / "my app", SOURCE)
+    edited, has_compiled = make(args.build, directory / "my app", EDITED)
     check(edited != first and not has_compiled, "an edit compiles only the application")
     check(make(args.build, directory / "fresh", EDITED) == (edited, True), "a first build gives the same bytes")
     step("a rebuild is quick, and reproducible")
 
-    drafts(args.build, directory / "edited", edited)
-    check(make(args.build, directory / "edited", EDITED, "STEP_LIMIT=12345678")[0] != edited, "another step limit")
+    drafts(args.build, directory / "my app", edited)
+    check(make(args.build, directory / "my app", EDITED, "STEP_LIMIT=12345678")[0] != edited, "another step limit")
     check(make(args.build, directory / "fresh", WITH_ANOTHER_CALL)[1], "another function of the SDK")
     step("it notices what changes DSN's part")
 

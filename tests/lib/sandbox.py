@@ -28,7 +28,7 @@ SAPLING = "/usr/share/zcash-params", "/usr/local/share/zcash-params", os.path.ex
 
 def require_programs():
     """Puts OCTEZ_BIN first on PATH. Exits if a program is missing."""
-    if directory := os.environ.get("OCTEZ_BIN"):
+    if directory := os.path.expanduser(os.environ.get("OCTEZ_BIN", "")):
         os.environ["PATH"] = os.path.abspath(directory) + os.pathsep + os.environ.get("PATH", "")
     if missing := [name for name in PROGRAMS if not shutil.which(name)]:
         sys.exit(f"missing on PATH and in OCTEZ_BIN: {', '.join(missing)} (see tests/octez/README.md)")

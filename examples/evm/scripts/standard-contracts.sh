@@ -13,6 +13,7 @@ set -euo pipefail
 [[ ${1:-} == http*://* ]] || { sed -n '2s/^# /usage: /p' "$0" >&2; exit 2; }
 url=$1 wallet=("${@:2}")
 cache=${PACKAGE_CACHE:-$(dirname "$0")/../build/packages}
+[[ $cache != \~/* ]] || cache=$HOME${cache:1}
 
 # Each is a package and the SHA-256 of its archive. Multicall3's authors publish none; Aztec's has their transaction.
 safe=(@safe-global/safe-singleton-factory@2.0.0 839d912bd4c4e2e38c3c7a2a8e2ce964c6362c3de5bc1c6f5d17f7e64db8b0a1)

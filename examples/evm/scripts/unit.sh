@@ -10,6 +10,7 @@ if ! rust=$(examples/evm/scripts/rust.sh host); then
     exit 77
 fi
 export PATH=$rust:$PATH CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$PWD/build/evm-target}
+[[ $CARGO_TARGET_DIR != \~/* ]] || CARGO_TARGET_DIR=$HOME${CARGO_TARGET_DIR:1}
 export RUSTC_WORKSPACE_WRAPPER=$rust/clippy-driver
 # The style and complexity groups differ too much between versions of Rust.
 export CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__-Aclippy::style__CLIPPY_HACKERY__-Aclippy::complexity
