@@ -220,9 +220,11 @@ static bool copy_others(FILE *out, const char *text, const char *name)
 
     for (const char *line = text; *line != '\0';) {
         const size_t len = strcspn(line, "\r\n");
-        const char *word = line + strspn(line, " \t");
-        const bool is_named =
-            strcspn(word, " \t\r\n") == strlen(name) && strncmp(word, name, strlen(name)) == 0;
+        struct text_lines lines = {.rest = {(const uint8_t *)line, len}};
+        struct text_line parsed;
+        const bool is_named = text_lines_next(&parsed, &lines) == OK &&
+                              parsed.words[0].len == strlen(name) &&
+                              memcmp(parsed.words[0].data, name, strlen(name)) == 0;
 
         if (!is_named && len > 0) (void)fprintf(out, "%.*s\n", (int)len, line);
         is_found |= is_named;

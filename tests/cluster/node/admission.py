@@ -103,6 +103,9 @@ def folders_keep_their_format(network):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda one: network.dsn("committee", "admit", "--dir", home, one[:8], one), keys))
     check(all(one in (home / "admitted").read_text() for one in keys), "commands at once lose a change")
+    (home / "admitted").write_text(f"pasted\u00a0{key}\u00a0read\n", encoding="utf-8")
+    network.dsn("committee", "admit", "--dir", home, "--revoke", "pasted")
+    check(key not in (home / "admitted").read_text(), "a line with no-break spaces stays")
 
 
 def keys_serve_one_network(network):
