@@ -11,16 +11,17 @@
 #include "common/config/value.h"
 
 struct values {
-    char *texts[4];
+    char *texts[5];
     struct config_list upgrades;
 };
 
-enum { DIRECTORY, HEX, TEXT, KEY, FILES };
+enum { DIRECTORY, HEX, TEXT, KEY, NEXT, FILES };
 static const struct config_field fields[] = {
     FIELDS_ROW("data_dir", CONFIG_STRING, struct values, texts[DIRECTORY], "", "a folder"),
     FIELDS_ROW("signed", CONFIG_STRING, struct values, texts[HEX], "", "hex"),
     FIELDS_ROW("text", CONFIG_STRING, struct values, texts[TEXT], "", "a text"),
     FIELDS_ROW("low", CONFIG_STRING, struct values, texts[KEY], "", "a key"),
+    FIELDS_ROW("committee_next", CONFIG_STRING, struct values, texts[NEXT], "", "a file"),
     FIELDS_ROW("upgrades", CONFIG_LIST, struct values, upgrades, "", "files"),
 };
 static const struct config_program program = {.name = "dsn table",
@@ -101,6 +102,7 @@ static void a_path_is_expanded_or_refused(void **state)
     expect(DIRECTORY, "~", "/al");
     expect(DIRECTORY, "\"~/a b\"\r", "/al/a b");
     expect(FILES, "~/a", "/al/a");
+    expect(NEXT, "~/a", "/al/a");
     expect(TEXT, "~/a", "~/a");
     expect(DIRECTORY, "./~/a", "./~/a");
     expect(DIRECTORY, "~bob/a", "!only ~/");
