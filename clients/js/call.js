@@ -8,6 +8,7 @@ import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/
  * @typedef {{ rollup: string, action: string, nonce: bigint, expires: number, maxFee: bigint, version: 1 | 2 }} Call */
 
 export const NEVER = 0;
+export const LIFETIME_MS_MAX = 86_400_000; // the kernel takes a call that expires later only through L1
 
 const MAGIC = utf8ToBytes("DSC");
 const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
@@ -15,7 +16,8 @@ const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e
 /** @type {Scheme[]} In the order of their bytes. */
 export const SCHEMES = ["tz1", "tz2", "tz3", "ethereum"];
 // For each scheme: 5 bytes of header, the signer, 20 bytes of numbers and the signature.
-const ACTION_OFFSETS = [[32, 64], [33, 64], [33, 64], [20, 65]].map(([signer, signature]) => 5 + signer + 20 + signature);
+const SIZES = [[32, 64], [33, 64], [33, 64], [20, 65]];
+const ACTION_OFFSETS = SIZES.map(([signer, signature]) => 5 + signer + 20 + signature);
 
 /** @param {number | bigint} value @param {number} size */
 const bigEndian = (value, size) => hexToBytes(value.toString(16).padStart(2 * size, "0"));
@@ -31,6 +33,13 @@ export const isCall = (transaction) => MAGIC.every((byte, i) => transaction[i] =
 export function actionOf(transaction) {
   const start = ACTION_OFFSETS[transaction[MAGIC.length + 1]];
   return isCall(transaction) && start ? new TextDecoder().decode(transaction.subarray(start)) : "";
+}
+
+/** Of a wallet call, in milliseconds since 1970.
+ * @param {Uint8Array} transaction */
+export function expiryMsOf(transaction) {
+  const start = 5 + SIZES[transaction[MAGIC.length + 1]][0] + 8;
+  return 1000 * parseInt(bytesToHex(transaction.subarray(start, start + 4)), 16);
 }
 
 /** A packed Micheline string. Temple and Kukai show it as text only if the hex is in lower case.

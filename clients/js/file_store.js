@@ -6,10 +6,14 @@
 // A swap renames that file, and a removal unlinks it. A new key is a folder renamed into place, which fails unless the place is empty.
 
 import { randomUUID } from "node:crypto";
-import { mkdir, open, readFile, readdir, rename, rm, rmdir, unlink, writeFile } from "node:fs/promises";
+import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { textArgument } from "./arguments.js";
 import { DsnError } from "./errors.js";
+
+const KEY = /^[\w-]+$/;
+const NAME = /^[0-9a-f-]{36}$/; // other programs leave files in folders too
+const TRIES_MAX = 50; // a swap is tried again only if others have changed the key and changed it back
 
 /** @template T
  * @param {Promise<T>} step @returns {Promise<T | null>} Null if another process was faster. */
@@ -22,54 +26,67 @@ async function sync(path) {
 }
 
 export class FileStore {
+  #root;
   #keys;
   #texts;
   #isMade = false;
 
   /** @param {string} folder */
   constructor(folder) {
-    const root = resolve(textArgument("folder", folder, /^[^~]/, "a path that does not begin with ~"));
+    const root = this.#root = resolve(textArgument("folder", folder, /^[^~]/, "a path that does not begin with ~"));
     this.#keys = join(root, "keys");
     this.#texts = join(root, "texts");
   }
 
-  async keys() {
-    await this.#make();
-    return readdir(this.#keys);
+  keys() {
+    return this.#use(async () => (await readdir(this.#keys)).filter((key) => KEY.test(key)));
   }
 
   /** @param {string} key */
-  async get(key) {
-    return (await this.#find(key))?.text ?? null;
+  get(key) {
+    return this.#use(async () => (await this.#find(key))?.text ?? null);
   }
 
   /** @param {string} key @param {string | null} expected @param {string | null} next */
-  async swap(key, expected, next) {
-    for (;;) {
-      const found = await this.#find(key);
-      if ((found?.text ?? null) !== expected) return false;
-      const place = join(this.#keys, key);
-      if (next === null ? !found || (await this.#remove(place, found.name)) : await this.#write(place, found?.name, next)) return true;
-    }
+  swap(key, expected, next) {
+    return this.#use(async () => {
+      for (let tries = 0; tries < TRIES_MAX; tries++) {
+        const found = await this.#find(key);
+        if ((found?.text ?? null) !== expected) return false;
+        const place = join(this.#keys, key);
+        if (next === null ? !found || (await this.#remove(place, found.name)) : await this.#write(place, found?.name, next)) return true;
+      }
+      throw new DsnError(`the store is damaged: ${join(this.#keys, key)} cannot be changed`);
+    });
   }
 
+  /** @template T
+   * @param {() => Promise<T>} step */
+  #use(step) {
+    return this.#make().then(step).catch((error) =>
+      Promise.reject(error.syscall ? new DsnError(`the store ${this.#root}: ${error.message}`, { cause: error }) : error));
+  }
+
+  /** `texts` is made last, so a store that has lost `keys` is not taken for a new one. */
   async #make() {
     if (this.#isMade) return;
-    for (const folder of [this.#keys, this.#texts]) await mkdir(folder, { recursive: true, mode: 0o700 });
-    await sync(dirname(this.#keys));
-    await sync(dirname(dirname(this.#keys)));
+    for (const folder of (await unlessRaced(stat(this.#texts))) ? [] : [this.#keys, this.#texts]) {
+      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await sync(this.#root);
+    }
+    await sync(this.#root);
+    await sync(dirname(this.#root));
     this.#isMade = true;
   }
 
-  /** @param {string} key */
+  /** A text that is lost reads as an empty one, which is no record, and can be removed.
+   * @param {string} key */
   async #find(key) {
-    await this.#make();
-    const place = join(this.#keys, textArgument("key", key, /^[\w-]+$/, "letters, digits and hyphens"));
+    const place = join(this.#keys, textArgument("key", key, KEY, "letters, digits and hyphens"));
     for (let missing; ; ) {
-      const [name] = (await unlessRaced(readdir(place))) ?? [];
-      if (name === undefined) return null;
-      if (name === missing) throw new DsnError(`the store is damaged: ${join(this.#texts, name)} is missing`);
-      const text = await unlessRaced(readFile(join(this.#texts, name), "utf8"));
+      const name = (await unlessRaced(readdir(place)))?.find((name) => NAME.test(name));
+      if (name === undefined) return stat(this.#keys).then(() => null);
+      const text = name === missing ? "" : await unlessRaced(readFile(join(this.#texts, name), "utf8"));
       if (text !== null) return { name, text };
       missing = name;
     }
@@ -94,7 +111,7 @@ export class FileStore {
     }
     await unlessRaced(sync(place));
     await sync(this.#keys);
-    if (earlier) await unlink(join(this.#texts, earlier));
+    if (earlier) await rm(join(this.#texts, earlier), { force: true });
     return true;
   }
 
@@ -103,7 +120,7 @@ export class FileStore {
     if ((await unlessRaced(unlink(join(place, name)))) === null) return false;
     await unlessRaced(rmdir(place));
     await sync(this.#keys);
-    await unlink(join(this.#texts, name));
+    await rm(join(this.#texts, name), { force: true });
     return true;
   }
 }

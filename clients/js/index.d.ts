@@ -170,6 +170,10 @@ export class Rollup {
    * can never run. Null if the store lacks the id. Throws `Unsure` after `waitMs`, and `Rejected` as `send` does. */
   resumeCall(id: string, options?: { final?: boolean } & Wait): Promise<CallStatus | null>;
 
+  /** Removes the stored call, so that the id pays again. False if the store lacks the id. Throws while the call is pending, unless the
+   * rollup refuses it for its `lifetime`. */
+  forgetCall(id: string, options?: Wait): Promise<boolean>;
+
   /** A new call, for `send` or `force`. Store the bytes first if the program must survive a crash. */
   sign(signer: Signer, action: string, options?: CallOptions & Wait): Promise<Uint8Array>;
 
@@ -371,7 +375,7 @@ export interface RollupOptions {
   localSource?: string;
   /** Keeps the calls that have an id. The default in a browser is IndexedDB. Node.js has none: see `FileStore` in "dsn/file-store". */
   store?: CallStore;
-  /** For how long an id is remembered after its call is final. The default is 30 days. */
+  /** For how long an id is remembered after its last result. The default is 30 days. */
   storeKeepMs?: number;
   /** With so many calls in the store, a new id is refused. The default is 100,000. */
   storeCallsMax?: number;
@@ -400,8 +404,9 @@ export interface PendingCall {
   transaction: Uint8Array;
   /** When it was signed. */
   created: number;
-  /** What `call` or `resumeCall` has last said about it. That was not final. */
-  last: "applied" | "failed" | "rejected" | null;
+  /** What `call` or `resumeCall` has last said about it. That was not final. A damaged record is "unreadable", with an empty action,
+   * sender and transaction. */
+  last: "applied" | "failed" | "rejected" | "unreadable" | null;
 }
 
 /** Of EIP-1193, such as `window.ethereum` or a viem client. */

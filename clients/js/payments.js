@@ -3,10 +3,14 @@
 // Invariant: of all calls that were ever sent for one id, at most one has been applied or can still be.
 //   - A call is sent only after it has been swapped into the id's record. The loser of a race discards its signature.
 //   - A record gets another call only after the rollup has said that its call failed finally, or can never run.
-//   - A record is removed only after it has been settled for `keepMs`.
+//     That is an answer for the call's status, never the refusal of a copy alone. A damaged record gets no other call.
+//   - The client removes a record only when its result is older than `keepMs`, and is final, or was `applied` and cannot be checked
+//     any more. The application can remove one that the rollup would not take now.
 // A stored result is given without asking only in the history that it came from, so a rewind or another chain cannot inherit it.
 
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { LIFETIME_MS_MAX, expiryMsOf } from "./call.js";
+import { Unreadable } from "./call_records.js";
 import { FINAL_STATUSES, statusOf } from "./call_status.js";
 import { isFailure, isPermanent } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
@@ -16,11 +20,11 @@ import { Rejected } from "./submission.js";
 import { pause } from "./time.js";
 
 /** @import { CallStatus, Outcome, PendingCall } from "./index.js" */
-/** @import { CallRecord, CallRecords, Entry } from "./call_records.js" */
+/** @import { CallRecord, CallRecords, Entry, Settler } from "./call_records.js" */
 
 /** What this needs of a Rollup. `history` is null where a final outcome can change, as on `dsn dev`. `status` does not wait while
- * the call is pending.
- * @typedef {{ address(waitMs: number): Promise<string>, history(waitMs: number): Promise<string | null>,
+ * the call is pending. `clockMs` is the rollup's.
+ * @typedef {{ address(waitMs: number): Promise<string>, history(waitMs: number): Promise<string | null>, clockMs(waitMs: number): Promise<number>,
  *   send(transaction: Uint8Array, waitMs: number): Promise<Outcome>,
  *   status(transaction: Uint8Array, waitMs: number): Promise<import("./call_status.js").Answer> }} Host */
 
@@ -52,6 +56,10 @@ const leftMs = ({ waitMs, end }) => waitMs && Math.max(1, end - performance.now(
 /** @param {Outcome} outcome */
 const resultOf = (outcome) => (wasApplied(outcome) ? "applied" : "failed");
 
+/** The server will not tell this client about this call.
+ * @param {unknown} failure @returns {failure is Refused} */
+const isDenied = (failure) => failure instanceof Refused && isPermanent(failure) && [400, 403].includes(failure.status);
+
 export class Payments {
   #records;
   #host;
@@ -80,15 +88,52 @@ export class Payments {
 
   /** @param {number} waitMs @returns {Promise<PendingCall[]>} */
   async pending(waitMs) {
-    const rollup = await this.#host.address(waitMs);
-    const settle = this.#settler();
-    const found = [];
-    for await (const entry of this.#records.inDoubt(rollup)) {
-      if (entry.record.last && (await settle(entry, false))) continue;
-      const { id, action, sender, transaction, created, last } = entry.record;
-      found.push({ id, action, sender, transaction: hexToBytes(transaction), created, last });
+    const settle = this.#settler(waitMs);
+    /** @type {PendingCall[][]} */
+    const [found, unreadable] = [[], []];
+    for await (const entry of this.#records.inDoubt(await this.#host.address(waitMs))) {
+      if (!("record" in entry)) {
+        unreadable.push({ ...entry, action: "", sender: "", transaction: new Uint8Array(), last: "unreadable" });
+      } else if (!(entry.record.last && (await settle(entry, false)))) {
+        const { id, action, sender, transaction, created, last } = entry.record;
+        found.push({ id, action, sender, transaction: hexToBytes(transaction), created, last });
+      }
     }
-    return found.sort((a, b) => a.created - b.created);
+    return [found, unreadable].flatMap((calls) => calls.sort((a, b) => a.created - b.created));
+  }
+
+  /** @param {string} id @param {number} waitMs */
+  async forget(id, waitMs) {
+    const key = this.#records.keyOf(await this.#host.address(waitMs), id);
+    for (;;) {
+      const entry = await this.#records.read(key).catch((error) => (error instanceof Unreadable ? undefined : Promise.reject(error)));
+      if (entry === null) return false;
+      if (entry && !entry.record.settled && (await this.#isLive(entry.record, waitMs))) {
+        throw new DsnError(`the call ${JSON.stringify(id)} is pending, so it is not forgotten; resume it, or wait for its expiry`);
+      }
+      if (await (entry ? this.#records.remove(entry) : this.#records.removeUnreadable(key))) return true;
+    }
+  }
+
+  /** The rollup would take it now, or its outcome can change.
+   * @param {CallRecord} record @param {number} waitMs */
+  async #isLive(record, waitMs) {
+    const lifeMs = expiryMsOf(hexToBytes(record.transaction)) - (await this.#host.clockMs(waitMs));
+    return lifeMs <= LIFETIME_MS_MAX && this.#ask(record, waitMs)
+      .then(({ status }) => status.status === "pending", (failure) => (isDenied(failure) ? failure.status === 403 && lifeMs > 0 : Promise.reject(failure)));
+  }
+
+  /** @param {CallRecord} record @param {number} waitMs @returns {Promise<{ status: CallStatus, history: string | null }>} */
+  async #ask({ transaction, signature }, waitMs) {
+    const bytes = hexToBytes(transaction);
+    try {
+      const answer = await this.#host.status(bytes, waitMs);
+      const isEarly = answer.status.status === "never" && (await this.#host.clockMs(waitMs)) < expiryMsOf(bytes);
+      return isEarly ? { ...answer, status: statusOf("pending", "the call has not expired", null) } : answer;
+    } catch (failure) {
+      if (!(failure instanceof Refused && failure.code === "bad_transaction" && signature === "refused")) throw failure;
+      return { status: statusOf("never", "its signature is invalid", null), history: null };
+    }
   }
 
   /** @param {string} id @param {Order | null} order @param {boolean} final @param {number} waitMs @returns {Promise<Run>} */
@@ -138,14 +183,15 @@ export class Payments {
   }
 
   /** @param {Run} run @param {CallRecord} record @returns {Promise<{ status: CallStatus, history: string | null }>} */
-  async #statusOf(run, { transaction, settled }) {
+  async #statusOf(run, record) {
+    const { settled } = record;
     if (settled && (settled.history === null || settled.history === (await this.#host.history(leftMs(run))))) {
       return { status: statusOf(settled.status, "as stored", settled.outcome), history: settled.history };
     }
     try {
-      return await this.#host.status(hexToBytes(transaction), leftMs(run));
+      return await this.#ask(record, leftMs(run));
     } catch (failure) {
-      if (!(failure instanceof Refused && isPermanent(failure) && [400, 403].includes(failure.status))) throw failure;
+      if (!isDenied(failure)) throw failure;
       return { status: statusOf("pending", failure.message, null), history: "" }; // a copy gets the reason, or the outcome
     }
   }
@@ -153,11 +199,10 @@ export class Payments {
   /** @param {Run} run @param {Entry} entry @param {CallStatus} status */
   async #pursue(run, entry, status) {
     if (status.status === "unknown") {
-      const { settled } = entry.record;
-      throw new Unreachable(status.message + (settled ? `; its status was "${settled.status}" before the chain changed` : ""));
+      const before = entry.record.settled?.status ?? entry.record.last;
+      throw new Unreachable(status.message + (before ? `; its last known result is "${before}"` : ""));
     }
-    // The swap also makes durable what another process has only just written.
-    const open = run.isAnnounced && !entry.record.settled ? entry : await this.#records.change(entry, { settled: null });
+    const open = run.isAnnounced && !entry.record.settled ? entry : await this.#records.reopen(entry);
     if (!open) return null;
     run.isFirstLook = false;
     this.#announce(run);
@@ -186,7 +231,7 @@ export class Payments {
     const { rollup, id, key } = run;
     const spent = run.entry?.record.transaction;
     const isFree = (/** @type {Entry | null} */ entry) => !entry || (entry.record.transaction === spent && ["failed", "never"].includes(entry.record.settled?.status ?? ""));
-    if (!run.entry) await this.#records.makeRoom(rollup, this.#settler());
+    if (!run.entry) await this.#records.makeRoom(rollup, this.#settler(leftMs(run)));
     if (!isFree(await this.#records.read(key))) return null;
     const transaction = bytesToHex(await sign(leftMs(run)));
     for (let current; isFree((current = await this.#records.read(key))); ) {
@@ -213,8 +258,10 @@ export class Payments {
       run.rejection = error;
       const { cause } = error.outcome;
       if (cause === "expired" && (run.order || !run.wanted)) return this.#wait(run, "it is expiring");
-      if (cause === "signature") await this.#records.settle(entry, statusOf("never", "", null), null);
-      else await this.#records.change(entry, { last: "rejected" });
+      await this.#records.note(entry, "rejected", cause === "signature" ? "refused" : null);
+      if (cause === "lifetime") {
+        error.message = `the stored call ${JSON.stringify(run.id)} expires over 24 hours after the rollup's clock, as after a rewind; forgetCall frees the id`;
+      }
       throw error;
     }
   }
@@ -223,7 +270,7 @@ export class Payments {
   async #report(run, entry, outcome) {
     const last = resultOf(outcome);
     if (run.final) return this.#wait(run, "its outcome is not final");
-    if (entry.record.last !== last) await this.#records.change(entry, { last });
+    await this.#records.note(entry, last, "valid");
     return statusOf(outcome.finality === "final" ? last : "pending", "the call ran", outcome);
   }
 
@@ -235,22 +282,24 @@ export class Payments {
     return null;
   }
 
-  /** The function settles a record whose final status the application was told, or with `isOld` any final one. After a failure it asks
-   * no more.
-   * @returns {(entry: Entry, isOld: boolean) => Promise<boolean>} */
-  #settler() {
-    let isDown = false;
-    return async (entry, isOld) => {
-      if (isDown) return false;
-      try {
-        const { status, history } = await this.#host.status(hexToBytes(entry.record.transaction), CHECK_MS);
-        const wasTold = status.status === (entry.record.last === "rejected" ? "never" : entry.record.last);
-        return FINAL_STATUSES.includes(status.status) && (wasTold || isOld) && (await this.#records.settle(entry, status, history));
-      } catch (failure) {
+  /** The function settles a record whose final status the application was told, and removes an old applied one that no server will tell
+   * about. After a failure, or after `waitMs`, it asks no more.
+   * @param {number} waitMs @returns {Settler} */
+  #settler(waitMs) {
+    let end = performance.now() + (waitMs || Infinity);
+    return async (entry, takesNews) => {
+      if (performance.now() >= end) return false;
+      const answer = await this.#ask(entry.record, CHECK_MS).catch((failure) => {
+        if (isDenied(failure)) return { status: statusOf("unknown", failure.message, null), history: "" };
         if (!isFailure(failure)) throw failure;
-        isDown = !(failure instanceof Refused && failure.status === 400);
-        return false;
-      }
+        end = 0;
+        return null;
+      });
+      if (!answer) return false;
+      const [{ status, history }, { last }] = [answer, entry.record];
+      if (status.status === "unknown") return last === "applied" && this.#records.isOld(entry) && this.#records.remove(entry);
+      const isNews = status.status !== (last === "rejected" ? "never" : last);
+      return FINAL_STATUSES.includes(status.status) && (takesNews || !isNews) && this.#records.settle(entry, status, history, isNews);
     };
   }
 }

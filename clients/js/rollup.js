@@ -5,7 +5,7 @@ import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, checkOptions, durationArgument, functionArgument, integerArgument, signalArgument, textArgument,
   timeoutArgument } from "./arguments.js";
 import { browserStore } from "./browser_store.js";
-import { NEVER, actionOf, encodeCall, isCall, normalized } from "./call.js";
+import { LIFETIME_MS_MAX, NEVER, actionOf, encodeCall, isCall, normalized } from "./call.js";
 import { CallRecords } from "./call_records.js";
 import { FINAL_STATUSES, askCallStatus } from "./call_status.js";
 import { checkAnnouncements, checkBridge, checkHalt, checkPinned, checkRefund, checkWhitelist } from "./deposit_checks.js";
@@ -133,6 +133,7 @@ export class Rollup {
     this.#payments = records && new Payments(records, {
       address: async (waitMs) => this.#endpoints.rollup.name ?? (await this.#recentInfo(waitMs)).info.address,
       history: (waitMs) => this.#ask("/v1/rollup", null, (said, history) => (readInfo(said).rewinds === undefined && history) || null, waitMs),
+      clockMs: async (waitMs) => (await this.#ask("/v1/rollup", null, readInfo, waitMs)).time_ms,
       send: (transaction, waitMs) => this.send(transaction, { waitMs }),
       status: (transaction, waitMs) => askCallStatus(this.#endpoints, transaction, waitMs, [...FINAL_STATUSES, "pending"]),
     });
@@ -181,7 +182,14 @@ export class Rollup {
     const waitMs = waitOption(options, WAIT_MS, ["id", "onSigned", ...CALL_OPTIONS]);
     const onSigned = functionArgument("onSigned", options.onSigned);
     const account = await accountOf(signer);
-    const sign = (/** @type {number} */ leftMs) => this.#sign(signer, account, action, options, leftMs);
+    const sign = async (/** @type {number} */ leftMs) => {
+      const { expires } = options;
+      // The stored call would block its id until it is valid.
+      if ("id" in options && expires instanceof Date && +expires > (await this.#recentInfo(leftMs)).offsetMs + Date.now() + LIFETIME_MS_MAX) {
+        throw badArgument("expires", "a time within 24 hours for a call with an id", expires.toISOString());
+      }
+      return this.#sign(signer, account, action, options, leftMs);
+    };
     if (!("id" in options)) { // an id that is undefined by mistake must not turn the protection off
       const transaction = await sign(waitMs);
       onSigned?.();
@@ -201,6 +209,12 @@ export class Rollup {
   async resumeCall(id, options = {}) {
     const waitMs = waitOption(options, WAIT_MS, ["final"]);
     return this.#needPayments().resume(idArgument(id), options.final ?? false, waitMs);
+  }
+
+  /** @param {string} id @param {Wait} options */
+  async forgetCall(id, options = {}) {
+    const waitMs = waitOption(options);
+    return this.#needPayments().forget(idArgument(id), waitMs);
   }
 
   /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */

@@ -61,6 +61,8 @@ class HttpServer(CaseServer):
             while line := reader.readline().strip().lower():
                 length = int(line.split()[1]) if line.startswith(b"content-length:") else length
             answer = self.route(sock, first.split()[1].decode(), reader.read(length))
+            for code in answer.get("interim", []):
+                sock.sendall(f"HTTP/1.1 {code} Interim\r\nLink: </a>\r\n\r\n".encode())
             if "code" in answer:
                 sock.sendall(self.encode(answer))
             if answer.get("silent"):
@@ -132,7 +134,10 @@ class GrpcServer(CaseServer):
             elif kind == DATA and payload:
                 if PLAIN in payload and self.requests:
                     self.faults.append("a second copy was sent")
-                sock.sendall(self.encode(self.next_answer(sock), stream))
+                answer = self.next_answer(sock)
+                for code in answer.get("interim", []):
+                    sock.sendall(frame(HEADERS, END_HEADERS, stream, hpack({":status": code})))
+                sock.sendall(self.encode(answer, stream))
 
     def encode(self, answer, stream):
         def headers(fields, flags=END_STREAM):

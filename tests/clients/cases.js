@@ -25,7 +25,7 @@ async function misspell({ url, transaction }) {
   const signer = { address: account, signTypedData() {} };
   const before = { submit: ["a"], find: [hash], proof: [hash], verify: [hash, {}], follow: [0], call: [signer, "a"], sign: [signer, "a"],
     dryRun: [signer, "a"], checkSigner: [signer], send: [transaction], callStatus: [transaction], force: [transaction], resumeCall: ["a"],
-    outcome: [hash], state: ["/a"], stateU64: ["a", account], stateAmount: ["a", account], history: [account], deposit: [account, 1e6],
+    forgetCall: ["a"], outcome: [hash], state: ["/a"], stateU64: ["a", account], stateAmount: ["a", account], history: [account], deposit: [account, 1e6],
     depositToken: [account, "", 1], withdrawal: ["withdrawal-1"], executeWithdrawal: ["withdrawal-1"], claim: [account, null], get: [1] };
   const classes = [dsn.Network, dsn.Rollup, dsn.NodeReader];
   const calls = { verifyProof: () => dsn.verifyProof({}, {}, undefined, bad),

@@ -14,6 +14,7 @@ from dsn.address import ETHEREUM_TAG, ROLLUP_PREFIX, address_text, base58_decode
 MAGIC = b"DSC\x01"
 MAGICS = {1: MAGIC, 2: b"DSC\x02"}  # the first bytes of each version
 NEVER = 0  # as an expiry; the kernel takes such a call only through L1
+LIFETIME_SECONDS_MAX = 86_400  # likewise one that expires later than this
 ACTION_BYTES_MAX = 2048
 NUMBERS = struct.Struct(">QIQ")  # nonce, expiry, maximum fee
 # The scheme's byte, and the sizes of its signer and signature.
@@ -153,6 +154,12 @@ def action_of(transaction: bytes) -> str:
         if is_call(transaction) and transaction[len(MAGIC):].startswith(bytes([tag])):
             return transaction[len(MAGIC) + 1 + signer + NUMBERS.size + signature:].decode(errors="replace")
     return ""
+
+
+def expiry_of(transaction: bytes) -> int:
+    """Of a wallet call."""
+    signer = next(size for tag, size, _ in SCHEMES.values() if tag == transaction[len(MAGIC)])
+    return int(NUMBERS.unpack_from(transaction, len(MAGIC) + 1 + signer)[1])
 
 
 def transaction_hash(transaction: bytes) -> str:

@@ -3,12 +3,15 @@
 Invariant: of all calls that were ever sent for one id, at most one has been applied or can still be.
   - A call is sent only after it has been swapped into the id's record. The loser of a race discards its signature.
   - A record gets another call only after the rollup has said that its call failed finally, or can never run.
-  - A record is removed only after it has been settled for the time that records are kept.
+    That is an answer for the call's status, never the refusal of a copy alone. A damaged record gets no other call.
+  - The client removes a record only when its result is older than the time that records are kept, and is final, or was
+    `applied` and cannot be checked any more. The application can remove one that the rollup would not take now.
 A stored result is given without asking only in the history that it came from, so a rewind or another chain cannot
 inherit it."""
 
 from __future__ import annotations
 
+import math
 import re
 import threading
 import time
@@ -17,8 +20,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from dsn.call import transaction_hash
-from dsn.call_records import CallRecords, Entry, Settler, key_of
+from dsn.call import LIFETIME_SECONDS_MAX, expiry_of, transaction_hash
+from dsn.call_records import CallRecords, Entry, Settler, Unreadable, key_of
 from dsn.call_status import FINAL_STATUSES, Answer, CallStatus, ask_call_status
 from dsn.endpoints import Endpoints
 from dsn.errors import Error, Refused, Unreachable, Unsure
@@ -47,7 +50,9 @@ class PendingCall:
     sender: str
     transaction: bytes
     created: int  # when it was signed, in ms since 1970
-    last: str | None  # what call() or resume_call() has last said, which was not final: applied, failed or rejected
+    # What call() or resume_call() has last said, which was not final: applied, failed or rejected. A damaged record
+    # is "unreadable", with an empty action, sender and transaction.
+    last: str | None
 
 
 @dataclass(frozen=True)
@@ -79,21 +84,60 @@ class Payments:
         return Run(self, name, None, final, wait).finish()
 
     def pending(self, wait: float) -> list[PendingCall]:
-        settle, found = self.settler(), []
+        settle, found = self.settler(wait), []
         for entry in self.records.in_doubt(self.address(wait)):
-            if not ((record := entry.record)["last"] and settle(entry, False)):
+            if (record := entry.record)["last"] in (None, "unreadable") or not settle(entry, False):
                 found.append(PendingCall(record["id"], record["action"], record["sender"], entry.transaction,
                                          record["created"], record["last"]))
-        return sorted(found, key=lambda call: call.created)
+        return sorted(found, key=lambda call: (call.last == "unreadable", call.created))
+
+    def forget(self, name: str, wait: float) -> bool:
+        check_id(name)
+        key = key_of(self.address(wait), name)
+        while True:
+            try:
+                entry = self.records.read(key)
+            except Unreadable:
+                if self.records.remove_unreadable(key):
+                    return True
+                continue
+            if not entry:
+                return False
+            if not entry.settled and self._is_live(entry, wait):
+                raise Error(f"the call {name!r} is pending, so it is not forgotten; resume it, or wait for its expiry")
+            if self.records.remove(entry):
+                return True
+
+    def _is_live(self, entry: Entry, wait: float) -> bool:
+        """The rollup would take it now, or its outcome can change."""
+        left = expiry_of(entry.transaction) - self._clock(wait)
+        try:
+            return left <= LIFETIME_SECONDS_MAX and self.status(entry, wait).status.status == "pending"
+        except Refused as refusal:
+            if refusal.status not in (400, 403):
+                raise
+            return refusal.status == 403 and left > 0
 
     def signing_lock(self, key: str) -> Any:
         """So that concurrent calls ask the signer once."""
         with self._lock:
             return self._signing.setdefault(key, threading.RLock())
 
-    def status(self, transaction: bytes, wait: float) -> Answer:
+    def status(self, entry: Entry, wait: float) -> Answer:
         """It does not wait while the call is pending."""
-        return ask_call_status(self._endpoints, transaction, wait, (*FINAL_STATUSES, "pending"))
+        try:
+            answer = ask_call_status(self._endpoints, entry.transaction, wait, (*FINAL_STATUSES, "pending"))
+        except Refused as refusal:
+            if (refusal.code, entry.record["signature"]) != ("bad_transaction", "refused"):
+                raise
+            return Answer(CallStatus("never", "its signature is invalid", None), None)
+        if answer.status.status == "never" and self._clock(wait) < expiry_of(entry.transaction):
+            return Answer(CallStatus("pending", "the call has not expired", None), answer.history)
+        return answer
+
+    def _clock(self, wait: float) -> float:
+        """The rollup's, in seconds."""
+        return self._endpoints.retry(lambda server, left: server.call(INFO_PATH, read_info, left), wait).time_ms / 1000
 
     def history(self, wait: float) -> str | None:
         """None where a final outcome can change, as on `dsn dev`."""
@@ -104,35 +148,44 @@ class Payments:
 
         return self._endpoints.retry(attempt, wait)
 
-    def settler(self) -> Settler:
-        """It settles a record whose final status the application was told, or an old one with any final status. After
-        a failure it asks no more."""
-        is_down = False
+    def settler(self, wait: float) -> Settler:
+        """It settles a record whose final status the application was told, and removes an old applied one that no
+        server will tell about. After a failure, or after `wait`, it asks no more."""
+        end = time.monotonic() + (wait or math.inf)
 
-        def settle(entry: Entry, is_old: bool) -> bool:
-            nonlocal is_down
-            if is_down:
+        def settle(entry: Entry, takes_news: bool) -> bool:
+            nonlocal end
+            if time.monotonic() >= end:
                 return False
             try:
-                answer = self.status(entry.transaction, CHECK_SECONDS)
+                answer = self.status(entry, CHECK_SECONDS)
             except (Refused, Unreachable) as failure:
-                is_down = failure.status != 400
-                return False
+                if failure.status not in (400, 403):
+                    end = 0
+                    return False
+                answer = Answer(CallStatus("unknown", str(failure), None), "")
             status, last = answer.status.status, entry.record["last"]
-            was_told = status == ("never" if last == "rejected" else last)
-            return status in FINAL_STATUSES and (was_told or is_old) and self.records.settle(entry, answer)
+            if status == "unknown":
+                return last == "applied" and self.records.is_old(entry) and self.records.remove(entry)
+            is_news = status != ("never" if last == "rejected" else last)
+            may_settle = status in FINAL_STATUSES and (takes_news or not is_news)
+            return may_settle and self.records.settle(entry, answer, is_news)
 
         return settle
+
+
+def check_id(name: str) -> None:
+    # Half a surrogate pair has no UTF-8.
+    if not isinstance(name, str) or not re.fullmatch("[^\ud800-\udfff]{1,256}", name):
+        kind = ValueError if isinstance(name, str) else TypeError
+        raise kind(f"id: expected a string of 1 to 256 characters, got {name!r:.70}")
 
 
 class Run:
     """One call() or resume_call(). A step returns None if the record must be read again."""
 
     def __init__(self, payments: Payments, name: str, order: Order | None, final: bool, wait: float) -> None:
-        # Half a surrogate pair has no UTF-8.
-        if not isinstance(name, str) or not re.fullmatch("[^\ud800-\udfff]{1,256}", name):
-            kind = ValueError if isinstance(name, str) else TypeError
-            raise kind(f"id: expected a string of 1 to 256 characters, got {name!r:.70}")
+        check_id(name)
         self._payments, self._records = payments, payments.records
         self._name, self._order, self._final, self._wait = name, order, final, wait
         self._end = time.monotonic() + wait
@@ -185,7 +238,7 @@ class Run:
             outcome = settled["outcome"] and read_outcome(settled["outcome"])
             return Answer(CallStatus(settled["status"], "as stored", outcome), settled["history"], settled["outcome"])
         try:
-            return self._payments.status(entry.transaction, self._left())
+            return self._payments.status(entry, self._left())
         except Refused as refusal:
             if refusal.status not in (400, 403):
                 raise
@@ -193,9 +246,9 @@ class Run:
 
     def _pursue(self, entry: Entry, status: CallStatus) -> CallStatus | None:
         if status.status == "unknown":
-            before = f"; its status was {entry.settled['status']!r} before the chain changed" if entry.settled else ""
-            raise Unreachable(status.message + before)
-        opened = self._records.change(entry, settled=None) if entry.settled else entry
+            before = entry.settled["status"] if entry.settled else entry.record["last"]
+            raise Unreachable(status.message + (f"; its last known result is {before!r}" if before else ""))
+        opened = self._records.reopen(entry) if entry.settled else entry
         if not opened:
             return None
         self._has_seen_pending = True
@@ -224,7 +277,7 @@ class Run:
         if not is_free(self._records.read(self._key)):
             return None
         if not self.entry:
-            self._records.make_room(self._rollup, self._payments.settler())
+            self._records.make_room(self._rollup, self._payments.settler(self._left()))
         call = {"rollup": self._rollup, "id": self._name, "sender": order.sender, "action": order.action,
                 "transaction": order.sign(self._left()).hex()}
         while is_free(current := self._records.read(self._key)):
@@ -239,10 +292,10 @@ class Run:
             self.rejection, cause = rejection, rejection.outcome.cause
             if cause == "expired" and (self._may_sign or not self._order):
                 return self._await(entry, "it is expiring")
-            if cause == "signature":
-                self._records.settle(entry, Answer(CallStatus("never", "", None), None))
-            else:
-                self._records.change(entry, last="rejected")
+            self._records.note(entry, "rejected", "refused" if cause == "signature" else None)
+            if cause == "lifetime":
+                rejection.args = (f"the stored call {self._name!r} expires over 24 hours after the rollup's clock, as "
+                                  "after a rewind; forget_call frees the id",)
             raise
         if outcome.status == "refused":  # that is about one copy: another may have run before the expiry
             return self._await(entry, outcome.reason or outcome.cause)
@@ -252,8 +305,7 @@ class Run:
         if self._final:
             return self._await(entry, "its outcome is not final")
         last = "applied" if outcome.ok else "failed"
-        if entry.record["last"] != last:
-            self._records.change(entry, last=last)
+        self._records.note(entry, last, "valid")
         return CallStatus(last if outcome.finality == "final" else "pending", "the call ran", outcome)
 
     def _await(self, entry: Entry, why: str) -> CallStatus | None:

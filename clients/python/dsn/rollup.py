@@ -17,7 +17,8 @@ from typing import Any, TypeVar
 from dsn import bridge
 from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
-from dsn.call import NEVER, Call, Signer, action_of, address_of, is_call, scheme_of, transaction_hash
+from dsn.call import (LIFETIME_SECONDS_MAX, NEVER, Call, Signer, action_of, address_of, is_call, scheme_of,
+                      transaction_hash)
 from dsn.call_records import CallRecords
 from dsn.call_status import CallStatus, ask_call_status
 from dsn.call_store import CallStore, SqliteStore
@@ -59,7 +60,7 @@ class Rollup:
     deposit also `tezos_url`. Each `allow_` option overrides one refusal of a deposit.
 
     `store` keeps the calls that have an id: the path of an SQLite file, or a CallStore. An id is remembered for
-    `store_keep` seconds after its call is final. With `store_calls_max` calls in the store, a new id is refused."""
+    `store_keep` seconds after its last result. With `store_calls_max` calls in the store, a new id is refused."""
 
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
                  rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
@@ -152,6 +153,10 @@ class Rollup:
         such as an order's number, it can be repeated after any result or error, and is applied at most once."""
 
         def sign(seconds: float) -> bytes:
+            if id is not NO_ID and isinstance(expires, int):  # the stored call would block its id until it is valid
+                info, age = self._recent_info(seconds)
+                if expires > info.time_ms / 1000 + age + LIFETIME_SECONDS_MAX:
+                    raise ValueError(f"expires: expected a time within 24 hours for a call with an id, got {expires}")
             return self.sign(signer, action, max_fee=max_fee, expires=expires, wait=seconds)
 
         check_seconds("wait", wait)
@@ -171,6 +176,12 @@ class Rollup:
         a final one, or can never run. None if the store lacks the id. Raises Unsure after `wait`."""
         check_seconds("wait", wait)
         return self._need_payments().resume(id, final, wait)
+
+    def forget_call(self, id: str, wait: float = 60.0) -> bool:
+        """Removes the stored call, so that the id pays again. False if the store lacks the id. Raises Error while the
+        call is pending, unless the rollup refuses it for its `lifetime`."""
+        check_seconds("wait", wait)
+        return self._need_payments().forget(id, wait)
 
     def dry_run(self, signer: Signer, action: str, *, max_fee: int | None = None, wait: float = 30.0) -> Outcome:
         """What the call would do now. Nothing is signed or ordered."""

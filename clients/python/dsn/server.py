@@ -38,6 +38,17 @@ def blame(where: str) -> Iterator[None]:
         raise Unreachable(f"{where}: {str(error) or type(error).__name__}") from error
 
 
+class FinalResponse(http.client.HTTPResponse):
+    """Reads past interim answers, such as a proxy's 103. http.client takes all but 100 for the answer, which leaves the
+    real one on the connection for the next request."""
+
+    def begin(self) -> None:
+        super().begin()
+        while self.status < 200:
+            self.headers = None  # type: ignore[assignment]
+            super().begin()
+
+
 class Origin:
     """The rollup or the chain that all URLs of a client must serve. Unless it is given, the first answer decides."""
 
@@ -96,6 +107,7 @@ class Server:
         for may_reuse in (True, False):
             with connected(line, peer, may_reuse):
                 connection = http.client.HTTPConnection(peer.host, peer.port)
+                connection.response_class = FinalResponse
                 connection.sock, connection.default_port = line, 443 if peer.tls else 80
                 try:
                     target = self.parts.path.rstrip("/") + self.session.add_to(path)

@@ -1,9 +1,10 @@
 // A call with an id is applied at most once. A seeded adversary interleaves tabs, crashes them at any step, loses requests and
-// answers, runs any copy that was ever sent, and changes the chain. clients/js/payments.js states the invariant.
+// answers, runs any copy that was ever sent, and changes the chain. It also spoils signatures, damages records, and falsely answers
+// `signature` or an early `never`. clients/js/payments.js states the invariant.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -15,7 +16,13 @@ import { INFO, hashOf, hex, outcomeOf } from "./mock.js";
 const SEEDS = Number(process.env.SEEDS ?? 60);
 const IDS = ["a", "b", "c"];
 const ACTION_OFFSET = 110; // of an Ethereum account's call
-const signerOf = (digit, sign = async () => {}) => ({ address: `0x${digit.repeat(40)}`, signTypedData: () => sign().then(() => `0x${"11".repeat(64)}1b`) });
+const SIGNATURE_OFFSET = 45; // here only a first byte of 0x11 is valid
+const DAY = 86_400;
+const TRANSACTION = /(?<="transaction":")[0-9a-f]+/;
+const signerOf = (digit, sign = async () => false) => ({ address: `0x${digit.repeat(40)}`,
+  signTypedData: () => sign().then((isSpoilt) => `0x${isSpoilt ? "21" : "11"}${"11".repeat(63)}1b`) });
+
+const idsOf = (calls) => calls.map(({ id }) => id).sort();
 
 class Crash extends Error {}
 
@@ -26,9 +33,11 @@ class World {
   faults = 0;
   texts = new Map();
   stored = new Set();
-  sent = new Map(); // by hash: { id, expires, ran: { ok, final, chain } }
+  sent = new Map(); // by hash: { id, expires, isValid, isPruned, ran: { ok, final, chain } }
   paid = new Set(); // the ids that were applied at some time since the last quiet moment
   signatures = 0;
+  reads = 0;
+  isClockHeld = false;
 
   constructor(t, seed, isDev = false) {
     this.random = () => (seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32;
@@ -40,16 +49,16 @@ class World {
 
   happens = (chance) => this.random() < chance * this.faults;
   pick = (list) => list[Math.floor(this.random() * list.length)];
-  canRun = (call) => !call.ran && call.expires > this.now;
+  canRun = (call) => call.isValid && !call.ran && call.expires > this.now;
 
   /** Between two steps of a client, others run. */
   async step(mayCrash = true) {
     for (let turns = this.faults * this.random() * 60; turns > 0; turns--) await null;
     const call = this.pick([...this.sent.values()]);
-    if (call && this.canRun(call) && this.happens(0.05)) this.run(call);
+    if (call && this.canRun(call) && call.expires <= this.now + DAY && this.happens(0.05)) this.run(call);
     if (call?.ran && !call.ran.final && this.happens(0.1)) call.ran.ok = this.random() < 0.5;
     if (call?.ran && this.happens(0.2)) call.ran.final = true;
-    if (this.happens(0.01)) this.now += 700;
+    if (this.happens(0.01) && !this.isClockHeld) this.now += 700;
     this.check();
     if (mayCrash && this.happens(0.02)) throw new Crash();
   }
@@ -81,7 +90,14 @@ class World {
     const call = this.sent.get(hash) ?? { id: Buffer.from(body).toString("latin1", ACTION_OFFSET), expires: Buffer.from(body).readUInt32BE(33) };
     const outcome = ({ ok, final, chain }) => outcomeOf({ hash, status: chain < this.chain ? "duplicate" : ok ? "applied" : "failed",
       cause: ok ? "none" : "application", finality: final ? "final" : "optimistic" });
+    call.isValid = body[SIGNATURE_OFFSET] === 0x11;
     if (path === "/v1/call-status") {
+      if (!call.isValid) return [400, { code: "bad_transaction", message: "the kernel refuses it" }];
+      if (call.isPruned) return [200, { hash, status: "unknown", outcome: null }];
+      if (call.expires > this.now && this.happens(0.1)) {
+        this.isClockHeld = true; // or the answer could look true by the time it is checked
+        return [200, { hash, status: "never", outcome: null }];
+      }
       if (call.ran?.chain < this.chain) return [200, { hash, status: call.expires > this.now ? "pending" : "unknown", outcome: null }];
       if (!call.ran) return [200, { hash, status: this.canRun(call) ? "pending" : "never", outcome: null }];
       return [200, { hash, status: !call.ran.final ? "pending" : call.ran.ok ? "applied" : "failed", outcome: outcome(call.ran) }];
@@ -89,7 +105,8 @@ class World {
     if (!this.stored.has(hex(body))) this.broken = "a call was sent before it was stored";
     this.sent.set(hash, call);
     this.check();
-    const cause = call.expires <= this.now ? "expired" : this.happens(0.15) && "fee";
+    const cause = call.expires <= this.now ? "expired" : call.expires > this.now + DAY ? "lifetime"
+      : !call.isValid || this.happens(0.1) ? "signature" : this.happens(0.15) && "fee";
     if (cause) return [422, { code: "refused", message: cause, outcome: outcomeOf({ status: "refused", cause }) }];
     if (this.happens(0.3)) return [504, { code: "uncertain", message: "no answer" }];
     if (!call.ran) this.run(call);
@@ -107,21 +124,32 @@ class World {
   }
 
   store = {
-    get: (key) => this.step().then(() => this.texts.get(key) ?? null),
+    get: (key) => this.step().then(() => (++this.reads && this.texts.get(key)) ?? null),
     keys: () => this.step().then(() => [...this.texts.keys()]),
     swap: async (key, expected, next) => {
       await this.step();
       if ((this.texts.get(key) ?? null) !== expected) return false;
       if (next === null) this.texts.delete(key);
-      else this.stored.add(JSON.parse(this.texts.set(key, next).get(key)).transaction);
+      else this.stored.add(TRANSACTION.exec(this.texts.set(key, next).get(key))?.[0]);
       await this.step();
       return true;
     },
   };
 
-  signer = signerOf("1", () => this.step().then(() => this.signatures++));
+  signer = signerOf("1", () => this.step().then(() => ++this.signatures && this.happens(0.15)));
   tab = (options) => new Rollup("http://127.0.0.1:1", { store: this.store, ...options });
-  pay = (tab, id) => tab.call(this.signer, id, { id, waitMs: 0 });
+  pay = (tab, id, options) => tab.call(this.signer, id, { id, waitMs: 0, ...options });
+  records = () => [...this.texts.values()].filter((text) => TRANSACTION.test(text)).map((text) => JSON.parse(text));
+  after = (seconds) => new Date((this.now + seconds) * 1000);
+
+  /** Changes some calls' signatures, until the function that it returns restores the store. */
+  damage() {
+    const spoil = (call) => `${call.slice(0, 2 * SIGNATURE_OFFSET)}3${call.slice(2 * SIGNATURE_OFFSET + 1)}`;
+    const damaged = [...this.texts].filter(([, text]) => TRANSACTION.test(text) && this.happens(0.1))
+      .map(([key, text]) => [key, text, text.replace(TRANSACTION, spoil)]);
+    for (const [key, , bad] of damaged) this.stored.add(TRANSACTION.exec(this.texts.set(key, bad).get(key))[0]);
+    return () => damaged.forEach(([key, good, bad]) => this.texts.get(key) === bad && this.texts.set(key, good));
+  }
 
   finalize() {
     for (const { ran } of this.sent.values()) if (ran) ran.final = true;
@@ -130,9 +158,10 @@ class World {
 
 async function act(world, tab) {
   const id = world.pick(IDS);
-  const outcome = await world.pick([() => world.pay(tab, id), () => world.pay(tab, id), () => tab.pendingCalls({ waitMs: 0 }).then(() => null),
+  const pay = () => world.pay(tab, id, world.happens(0.05) ? { expires: world.after(7 * DAY) } : {});
+  const outcome = await world.pick([pay, pay, () => tab.pendingCalls({ waitMs: 0 }).then(() => null),
     async () => (await tab.resumeCall(id, { waitMs: 0 }))?.outcome])().catch((error) => {
-    if (!(error instanceof Crash || error instanceof DsnError)) throw error;
+    if (!(error instanceof Crash || error instanceof DsnError || error.message.startsWith("expires: "))) throw error;
   });
   if (outcome && wasApplied(outcome)) assert.ok(world.paid.has(id), "a false payment");
 }
@@ -144,14 +173,21 @@ test("whatever happens, an id is paid at most once, and then once", async (t) =>
       world.faults = 1;
       for (let round = 0; round < 10; round++) {
         const tabs = [world.tab(), world.tab()];
+        const restore = world.damage();
         await Promise.all([...tabs, ...tabs].map((tab) => act(world, tab)));
+        restore();
+        world.isClockHeld = false;
         if (world.happens(0.15)) world.changeChain(world.isDev || world.happens(0.5));
         world.paid.clear();
         world.check();
       }
       world.faults = 0;
+      const listed = await world.tab().pendingCalls();
+      assert.deepEqual(idsOf(listed), idsOf(world.records().filter(({ settled }) => !settled)));
       world.finalize();
       for (const id of IDS) {
+        const wasNeverRefused = ({ signature, transaction }) => !signature && transaction[2 * SIGNATURE_OFFSET] !== "1";
+        if (world.records().some((record) => record.id === id && wasNeverRefused(record))) assert.ok(await world.tab().forgetCall(id));
         const calls = () => [...world.sent.values()].filter((call) => call.id === id && call.ran);
         const isUnknown = calls().some(({ ran }) => ran.chain < world.chain);
         await world.pay(world.tab(), id).catch((error) => assert.ok(isUnknown && error instanceof DsnError, error));
@@ -208,6 +244,51 @@ test("a full store refuses a new id, and forgets only what is settled and old", 
   assert.equal(world.signatures, 23);
 });
 
+test("a script settles its calls before their outcomes go, and fills no store", async (t) => {
+  const world = new World(t, 1);
+  t.mock.method(Date, "now", () => 1000 * world.now);
+  for (let id = 0; id < 180; id++) {
+    await world.pay(world.tab({ storeCallsMax: 61 }), String(id)); // just large enough
+    world.finalize();
+    world.now += DAY / 2;
+    for (const call of world.sent.values()) call.isPruned = call.expires < world.now - DAY;
+  }
+  world.reads = 0;
+  assert.deepEqual(await world.tab().pendingCalls(), []);
+  assert.ok(world.reads < 5);
+  assert.equal(world.texts.size, world.records().length);
+  assert.equal(world.records().filter(({ id }) => id >= 120).length, 60);
+});
+
+test("without its outcome, only an applied call is forgotten in time", async (t) => {
+  const world = new World(t, 1);
+  t.mock.method(Date, "now", () => 1000 * world.now);
+  await world.pay(world.tab(), "told");
+  await assert.rejects(world.pay(world.tab(), "lost", { onSigned: () => assert.fail() }));
+  await world.tab().send(world.records()[1].transaction);
+  await assert.rejects(async () => world.tab().forgetCall("lost"), /is pending/);
+  for (const call of world.sent.values()) call.isPruned = true;
+  world.now += 29 * DAY;
+  await assert.rejects(world.pay(world.tab(), "told"), /Unsure: .*last known result is "applied"/);
+  assert.equal((await world.tab().pendingCalls()).length, 2);
+  world.now += DAY;
+  await world.pay(world.tab({ storeCallsMax: 2 }), "new");
+  assert.deepEqual(idsOf(await world.tab().pendingCalls()), ["lost", "new"]);
+  assert.deepEqual([await world.tab().forgetCall("lost"), await world.tab().forgetCall("lost"), world.texts.size], [true, false, 2]);
+});
+
+test("a late expiry blocks no id", async (t) => {
+  const world = new World(t, 1);
+  t.mock.method(Date, "now", () => 1000 * world.now);
+  await assert.rejects(world.pay(world.tab(), "a", { expires: world.after(DAY + 1) }), /^TypeError: expires: .*24 hours/);
+  await world.pay(world.tab(), "a", { expires: world.after(DAY) });
+  world.sent.clear(); // a rewind
+  world.now -= DAY;
+  await assert.rejects(world.pay(world.tab(), "a"), /^Rejected: .*forgetCall frees the id/);
+  assert.ok(await world.tab().forgetCall("a"));
+  assert.deepEqual([wasApplied(await world.pay(world.tab(), "a")), world.signatures], [true, 2]);
+});
+
 function folder(t) {
   const path = mkdtempSync(join(tmpdir(), "dsn-calls-"));
   t.after(() => rmSync(path, { recursive: true }));
@@ -232,6 +313,24 @@ test("processes that share a FileStore lose no swap, and leave nothing behind", 
   assert.ok(won[2] > 0);
   assert.deepEqual(won, [0, 1, 2].map((step) => won[2] + Number(step < last)));
   assert.equal(readdirSync(join(path, "texts")).length, Math.sign(last));
+});
+
+test("damage to a FileStore stops only its own id, and is not taken for absence", { timeout: 120_000 }, async (t) => {
+  const world = new World(t, 1);
+  const [path, tab] = [folder(t), () => world.tab({ store: new FileStore(path) })];
+  const [keys, texts, running] = [join(path, "keys"), join(path, "texts"), tab()];
+  await world.pay(running, "old");
+  for (const name of readdirSync(texts)) if (TRANSACTION.test(readFileSync(join(texts, name), "utf8"))) rmSync(join(texts, name));
+  for (const key of [...readdirSync(keys), "."]) writeFileSync(join(keys, key, ".DS_Store"), "");
+  writeFileSync(join(keys, `${INFO.address}-${"0".repeat(64)}`), "");
+  await world.pay(tab(), "new");
+  assert.deepEqual((await tab().pendingCalls()).map(({ id, last }) => `${id} ${last}`), ["new applied", "old unreadable"]);
+  await assert.rejects(world.pay(tab(), "old"), /damaged/);
+  assert.ok(await tab().forgetCall("old"));
+  assert.deepEqual(idsOf(await tab().pendingCalls()), ["new"]);
+  rmSync(keys, { recursive: true });
+  for (const client of [running, tab()]) await assert.rejects(world.pay(client, "new"), /the store .*keys/);
+  assert.equal(world.signatures, 2);
 });
 
 test("a stored FileStore opens", async (t) => {
