@@ -45,7 +45,7 @@ def drafts(build: pathlib.Path, folder: pathlib.Path, reproducible: bytes) -> No
     check(run_make(build, folder, "draft") != reproducible, "a draft has other bytes")
     dsn("committee", "new", "--nodes", "1", "--dir", "net").check_returncode()
     files = "--kernel", "build/kernel.wasm", "--output", "out"
-    pack = "kernel", "pack", "--committee", "net/committee.json"
+    pack = "kernel", "pack", "--committee", "net/committee.json", "--application", "own"
     for command in pack, ("upgrade", "propose", "--rollup", ROLLUP, "--until", "9000000"):
         done = dsn(*command, *files)
         check(done.returncode == 2 and "is a draft" in done.stderr, f"{done}")
