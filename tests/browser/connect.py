@@ -256,7 +256,7 @@ def test(args, directory, clusters):
     clusters.append(browser)
     browser.watch_for_raw_errors()
     browser.command("Security.setIgnoreCertificateErrors", ignore=True)
-    browser.open(project.serve())
+    browser.open(project.publish())
     (args.build / "browser").mkdir(exist_ok=True)
     use_page(User(browser, relay, wallet_script, args.build / "browser"), dev)
 

@@ -80,6 +80,16 @@ class Project:
               lambda: f"the page is served: {log.read_text()}")
         return url
 
+    def publish(self) -> str:
+        """Builds the page once. `serve` builds it again for every request, so a reload takes seconds."""
+        build = self.cluster.spawn(["npm", "--prefix", self.folder, "run", "build"], "npm-build")
+        check(build.wait(400) == 0, f"npm run build: {build.tail()}")
+        self.cluster.spawn([sys.executable, "-m", "http.server", "--bind", "127.0.0.1", "--directory", self.folder,
+                            self.port], "page")
+        url = f"http://127.0.0.1:{self.port}/"
+        until(lambda: fetch(url), 60, "the page is served")
+        return url
+
     def bundle(self, name, code, *flags):
         source = self.folder / f"{name}.source.js"
         source.write_text(code.replace(DEFAULT_URL, self.url))
@@ -450,6 +460,10 @@ def test(args, directory, clusters):
     browser.watch_for_raw_errors()
     visit = Visit(browser)
     browser.open(project.serve())
+    visit.sees_balance(Decimal(0))
+    browser.open("about:blank")
+    project.server.communicate()
+    browser.open(project.publish())
     step("the page is open")
     use_page(visit, dev, wallet, args.build / "browser")
 
