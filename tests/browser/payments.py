@@ -300,22 +300,23 @@ def switch_accounts(visit, pictures):
 
 
 def retries(visit, receiver, pictures):
-    """An endpoint orders a payment and says that it has refused it. The second answer lacks the first outcome. While
-    `isHeld`, no call has a final status."""
+    """An endpoint orders a payment and says that it has refused it. The second answer lacks the first outcome.
+    Between the two, the call is `hidden`: its status has no outcome, so the client must send it again."""
     visit.browser.run("""
         const honest = fetch;
         window.sent = [];
-        window.isHeld = true;
+        window.hidden = null;
         window.fetch = async (url, options) => {
           const response = await honest(url, options);
           const headers = { "DSN-Rollup": response.headers.get("DSN-Rollup") };
-          if (String(url).includes("/v1/call-status") && isHeld) {
+          if (String(url).includes("/v1/call-status") && String(options.body) === hidden) {
             return Response.json({ ...await response.json(), status: "pending", outcome: null }, { headers });
           }
           if (!String(url).includes("/v1/transactions") || sent.push(String(options.body)) > 2) return response;
           const said = await response.json();
           const outcome = { ...said.outcome, status: "refused", cause: "fee", reason: "the fee is too low" };
-          if (sent.length === 1) {
+          hidden = sent.length === 1 ? sent[0] : null;
+          if (hidden) {
             return Response.json({ code: "refused", message: "", outcome }, { status: 422, headers });
           }
           return Response.json({ ...said, outcome: { ...said.outcome, status: "duplicate" } }, { headers });
@@ -330,7 +331,7 @@ def retries(visit, receiver, pictures):
     visit.browser.run("sent = []")
     visit.submit("pay", "99.5", receiver)
     visit.sees("#message", "^Refused")
-    visit.browser.run("isHeld = false; sent.push('', '')")
+    visit.browser.run("hidden = null; sent.push('', '')")
     visit.sees("#message", r"^Failed: the balance is too low \(pay 99.5 tez")
     step("a final outcome replaces the refusal")
 
