@@ -5,9 +5,12 @@ example of docs/build/clients.md and dapp/calls.js.
 
 Pictures are in BUILD/browser."""
 
+import json
+import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 from decimal import Decimal
@@ -18,7 +21,7 @@ from tests.lib.package import javascript
 from tests.lib.dev_network import Dev
 from tests.lib.harness import ROOT, Cluster, check, main, step, until
 from tests.lib.wallet_user import TezosSigner, User
-from tests.lib.web import fetch
+from tests.lib.web import answer_of, fetch
 
 PAGE = "examples/payments/page"
 DEFAULT_URL = "http://127.0.0.1:64000"
@@ -30,6 +33,14 @@ PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 2, "mobile": True}
 MARKUP = '<img src="x" onerror="alert(1)">'
 # Node 18 has no global `crypto`.
 BANNER = 'globalThis.crypto ??= (await import("node:crypto")).webcrypto;'
+# The page's next deposit stays in `held`, as in a slow wallet. With the argument, its request then fails.
+HOLD_DEPOSIT = """const real = fetch, [fails] = arguments;
+    window.held = null;
+    window.fetch = (url, options) => {
+      if (!String(url).endsWith("/l1/deposit")) return real(url, options);
+      [window.fetch, window.held] = [real, [String(url), options.body]];
+      return fails ? Promise.reject(new TypeError("Failed to fetch")) : new Promise(() => {});
+    };"""
 
 
 def examples(page):
@@ -381,7 +392,61 @@ def withdraws_after_a_rewind(visit):
     step("a withdrawal after the rewind can be claimed")
 
 
+def withdraws_once(visit: Visit, dev: Dev) -> None:
+    """With a double click and a reload, while nothing can be ordered."""
+    dev.find_children()
+    members = [pid for name, pid in dev.children.items() if name.startswith("node-")]
+    for pid in members:
+        os.kill(pid, signal.SIGSTOP)
+    visit.submit("withdraw", "1.25", OUTSIDER, clicks=2)
+    visit.sees("#message", "^Signed: withdraw 1.25 tez")
+    visit.browser.ask("POST", "/refresh")
+    visit.sees("#message", "^Signed: withdraw 1.25 tez")
+    check(visit.is_locked(), "the form takes the withdrawal again")
+    for pid in members:
+        os.kill(pid, signal.SIGCONT)
+    visit.sees("#message", "^Applied.*withdraw 1.25 tez")
+    visit.call("pay", "0.01", OUTSIDER, "Applied")
+    check(visit.browser.text("#activity").count("withdraw 1.25 tez") == 1, "it was signed twice")
+    step("a double click and a reload withdraw once")
+
+
+def leaves_a_deposit_in_doubt(visit: Visit, amount: str, fails: bool = False) -> tuple[str, bytes]:
+    """By a failed request, or else by a reload. Returns the request, which L1 has not got."""
+    visit.browser.run(HOLD_DEPOSIT, fails)
+    visit.submit("deposit", amount, clicks=2)
+    url, body = until(lambda: visit.browser.run("return held"), 90, "the page sends the deposit")
+    if not fails:
+        visit.browser.ask("POST", "/refresh")
+    visit.sees("#awaited:not([hidden])", f"deposit of {amount} tez has not arrived")
+    return url, body.encode()
+
+
+def deposits_once(visit: Visit, dev: Dev, pictures: pathlib.Path) -> None:
+    """The deposits equal an earlier one, which must not be taken for them."""
+    def items() -> int:
+        return json.loads(answer_of(f"{dev.url}/v1/rollup"))["bridge"]["items"]
+
+    before = items()
+    for fails in False, True:
+        request = leaves_a_deposit_in_doubt(visit, "5", fails)
+        visit.sees("#activity", "deposit 5 tez")
+        visit.submit("deposit", "5")
+        visit.sees("#message", "^Nothing was sent: your earlier deposit has not arrived")
+        visit.browser.picture(pictures / "payments-awaited.png")
+        answer_of(*request)
+        visit.sees("#message", "^Applied.*deposit 5 tez")
+        check(not visit.is_shown("#awaited"), "the page still waits for the deposit")
+    leaves_a_deposit_in_doubt(visit, "5")
+    visit.browser.click("#unsent")
+    visit.submit("deposit", "6", clicks=2)
+    visit.sees("#message", "^Applied.*deposit 6 tez")
+    check(items() == before + 3, f"three deposits were meant, and L1 has {items() - before}")
+    step("a deposit is made once after a double click, a reload or a lost answer, and an unsent one can be given up")
+
+
 def notices_a_new_network(visit, dev, start_again, pictures):
+    leaves_a_deposit_in_doubt(visit, "7")
     dev.stop()
     start_again().ready()
     visit.sees("#other:not([hidden])", "another rollup")
@@ -389,6 +454,7 @@ def notices_a_new_network(visit, dev, start_again, pictures):
     visit.browser.picture(pictures / "payments-other.png")
     visit.browser.click("#reload")
     visit.sees_balance(Decimal(0))
+    until(lambda: not visit.is_shown("#awaited"), 90, "the page forgets a deposit into the old rollup")
     step("the page says that the network is a new one, and opens it")
 
 
@@ -475,6 +541,8 @@ def test(args, directory, clusters):
     step("the manual's example, and concurrent, resent and forced calls in Node")
     forgets_rewound_outcomes(visit, cluster, dev)
     withdraws_after_a_rewind(visit)
+    withdraws_once(visit, dev)
+    deposits_once(visit, dev, args.build / "browser")
     notices_a_new_network(visit, dev, lambda: start_dev("second", dev.base), args.build / "browser")
     browser.check_no_raw_error()
 

@@ -37,6 +37,11 @@ class Dev:
     def ready(self):
         line = self.process.child.stdout.readline().decode()
         check(line == self.url + "\n", f"dsn dev printed {line!r}: {self.process.tail()}")
+        self.find_children()
+        return self
+
+    def find_children(self):
+        """A rewind replaces them."""
         for process in pathlib.Path("/proc").glob("[0-9]*"):
             try:
                 if int((process / "stat").read_text().rpartition(")")[2].split()[1]) == self.process.child.pid:
@@ -44,7 +49,6 @@ class Dev:
             except OSError:
                 continue
         check({"node-1", "sequencer", "observer"} <= set(self.children), f"its children: {self.children}")
-        return self
 
     def expect_final_state(self, path, wanted):
         url = f"http://127.0.0.1:{self.base + 2}/state/final?path={path}"

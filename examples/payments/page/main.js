@@ -1,6 +1,7 @@
 // A payment page for ../application.c. docs/build/dapp.md explains it step by step.
 
 import { Rejected, Rollup, addressOf, wasApplied } from "dsn";
+import { deposit, forgetDeposit, noteArrival, noteChain, showDeposit } from "./deposits.js";
 import { onSubmit, showLocks, whileLocked } from "./form.js";
 import { Problem, isOtherRollup, messageOf } from "./problems.js";
 import { TezosWallet } from "./tezos_wallet.js";
@@ -50,6 +51,7 @@ async function choose(name, message = "") {
   sessionStorage.setItem(CHOSEN, name);
   showAccount(name, address, others);
   showLocks(address);
+  showDeposit(address);
   say(message);
   follow(address).catch(report);
   await whileLocked(address, () => resume(address));
@@ -121,6 +123,9 @@ function show(outcome) {
   const [withdrawal] = outcome.withdrawals;
   showPayout(row, withdrawal ? "queued" : null);
   if (withdrawal && outcome.finality === "final") followWithdrawal(row, withdrawal);
+  if (!outcome.deposit) return;
+  noteArrival(outcome);
+  showDeposit(account.address);
 }
 
 // ---- payments -----------------------------------------------------------------------------------
@@ -177,9 +182,8 @@ async function submit({ verb, amount, token, to }) {
   const funds = token ? `${amount} of ${token}` : fundsText({ amount });
   await checkWallet(payer, verb === "deposit");
   if (verb !== "deposit") return pay(payer, `${verb} ${funds} to ${to}`);
-  say("Waiting for the deposit to be final on Tezos…");
-  const deposit = token ? rollup.depositToken(payer.address, token, amount, FOREVER) : rollup.deposit(payer.address, amount, FOREVER);
-  sayResult(`deposit ${funds}`, await deposit);
+  say("Preparing…");
+  await deposit(rollup, payer.address, amount, token || null).finally(() => showDeposit(account.address));
 }
 
 // ---- withdrawals --------------------------------------------------------------------------------
@@ -228,11 +232,20 @@ find("#copy").onclick = async () => {
 find("#copy").hidden = !navigator.clipboard; // a browser gives it only to pages from this machine or over TLS
 find("#connect").onclick = () => tezosWallet.connect().catch(report);
 find("#disconnect").onclick = () => tezosWallet.disconnect().catch(report);
+find("#unsent").onclick = () => {
+  forgetDeposit(account.address);
+  showDeposit(account.address);
+  say("");
+};
 find("#reload").onclick = () => location.reload();
 onSubmit((order) => whileLocked(account.address, () => submit(order)), report);
-const readAnnouncements = () => rollup.info().then(showAnnouncements, () => {}); // the stream reports an outage
-readAnnouncements();
-setInterval(readAnnouncements, 10_000);
+const readInfo = () => rollup.info().then((info) => {
+  showAnnouncements(info);
+  noteChain(info);
+  if (account) showDeposit(account.address);
+}, () => {}); // the stream reports an outage
+readInfo();
+setInterval(readInfo, 10_000);
 tezosWallet.reconnect().then((isConnected) => {
   showConnection(isConnected);
   if (choices === 0) return choose(sessionStorage.getItem(CHOSEN) ?? (isConnected ? "tezos" : "tz1"));

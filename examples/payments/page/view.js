@@ -40,6 +40,12 @@ export function showStatus(status) {
   find("#offline").hidden = status !== "offline";
 }
 
+/** @param {{ amount: string, token: string | null } | null} funds */
+export function showAwaitedDeposit(funds) {
+  find("#awaited").hidden = !funds;
+  find("#awaited span").textContent = funds && fundsText(funds);
+}
+
 export function showOtherRollup() {
   find("#other").hidden = false;
   find("main").hidden = true;
