@@ -149,11 +149,11 @@ async function pay({ signer, address }, action) {
   const id = calls.find((call) => call.sender === address && call.action === action && call.last !== "applied")?.id ?? newId();
   try {
     const outcome = await rollup.call(signer, action, { id, onSigned: () => sayWaiting(action), ...FOREVER });
-    correctWhenFinal(id, action, wasApplied(outcome), sayResult(action, outcome));
+    correctWhenFinal(id, action, outcome, sayResult(action, outcome));
   } catch (error) {
     if (!(error instanceof Rejected && error.transaction)) throw error;
     const isShown = say(messageOf(error), true);
-    rollup.callStatus(error.transaction, FOREVER).then(() => correctWhenFinal(id, action, false, isShown), report);
+    rollup.callStatus(error.transaction, FOREVER).then(() => correctWhenFinal(id, action, null, isShown), report);
   }
 }
 
@@ -164,15 +164,16 @@ async function resume(address) {
     if (sender !== address || last === "rejected") continue;
     sayWaiting(action);
     const outcome = (await rollup.resumeCall(id, FOREVER))?.outcome;
-    correctWhenFinal(id, action, !!outcome && wasApplied(outcome), sayResult(action, outcome));
+    correctWhenFinal(id, action, outcome, sayResult(action, outcome));
   }
 }
 
-/** L1 can still change a result that is not final.
- * @param {string} id @param {string} action @param {boolean} seemedApplied @param {() => boolean} isShown */
-function correctWhenFinal(id, action, seemedApplied, isShown) {
+/** L1 can still change a result that is not final, and a refused call can still run.
+ * @param {string} id @param {string} action @param {import("dsn").Outcome | null | undefined} told @param {() => boolean} isShown */
+function correctWhenFinal(id, action, told, isShown) {
+  const expected = !told ? "never" : wasApplied(told) ? "applied" : "failed";
   rollup.resumeCall(id, { final: true, ...FOREVER }).then((last) => {
-    if (isShown() && (last?.status === "applied") !== seemedApplied) sayResult(action, last?.outcome);
+    if (isShown() && last?.status !== expected) sayResult(action, last?.outcome);
   }, (error) => isShown() && report(error));
 }
 
