@@ -336,11 +336,41 @@ static enum status take_pause(void *dev, struct error_line *error)
     return pause_and_check(dev, error);
 }
 
+/* The members know it. After a rewind, the observer's archive fills again from the start. */
+static uint64_t last_ordered(const struct dev *dev)
+{
+    uint64_t last = running_last_preblock(&dev->running);
+
+    for (size_t i = dev->dispensable; i < dev->workspace.nodes; i++) {
+        struct error_line ignored; /* the next pause finds a member that has ended */
+        json_t *status = probe(&dev->services[i], "/status", &ignored).json;
+
+        last =
+            u64_max(last, (uint64_t)json_integer_value(json_object_get(status, "preblock_index")));
+        json_decref(status);
+    }
+    return last;
+}
+
+/* Whether the observer has that pre-block, and the state after it. */
+static bool has_reached(const struct dev *dev, uint64_t index, struct error_line *reason)
+{
+    const uint64_t archived = running_last_preblock(&dev->running);
+    char path[sizeof STATE_PROBE + 64];
+
+    if (archived < index) {
+        (void)error_line_set(reason, ERR_IO, "the observer has pre-block %" PRIu64 " of %" PRIu64,
+                             archived, index);
+        return false;
+    }
+    (void)snprintf(path, sizeof path, STATE_PROBE "&timeout_ms=500&after=%" PRIu64, index);
+    return ask_code(&dev->services[dev->count - 1], path, reason) == 200;
+}
+
 static enum status rehearse(struct dev *dev, struct error_line *error)
 {
-    const struct rehearsal rehearsal = {
-        &dev->plan,        &dev->workspace, running_last_preblock(&dev->running),
-        run_for_rehearsal, take_pause,      dev};
+    const struct rehearsal rehearsal = {&dev->plan,        &dev->workspace, last_ordered(dev),
+                                        run_for_rehearsal, take_pause,      dev};
 
     return rehearsal_run(&rehearsal, error);
 }
@@ -354,12 +384,11 @@ static enum status wait_for_state(struct dev *dev,
     struct error_line reason = {""}, before = {""};
     enum status status = wait_for(dev, observer, STATE_PROBE, error);
     uint64_t stall_us = 0;
-    char path[sizeof STATE_PROBE + 64];
 
     if (status != OK) return status;
-    (void)snprintf(path, sizeof path, STATE_PROBE "&timeout_ms=500&after=%" PRIu64,
-                   running_last_preblock(&dev->running));
-    while (status == OK && ask_code(observer, path, &reason) != 200) {
+    const uint64_t last = last_ordered(dev);
+
+    while (status == OK && !has_reached(dev, last, &reason)) {
         if (strcmp(reason.text, before.text) != 0) stall_us = clock_now_us() + STALL_US;
         before = reason;
         if (clock_now_us() >= u64_min(stall_us, dev->deadline_us)) {
