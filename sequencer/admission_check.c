@@ -162,6 +162,8 @@ static void judge(struct check *ret_check, struct pending *pending)
         if (may_be_in_gap(ahead, outcome))
             make_busy(ret_check, "this sequencer's history is incomplete, and it is replaying the "
                                  "range in which the call may have run");
+        else if (outcome->cause != OUTCOME_CAUSE_SIGNATURE && ahead_is_catching_up(ahead))
+            make_busy(ret_check, "this sequencer is catching up, and cannot judge the call yet");
         else
             refuse(ret_check, pending->query, outcome, NULL);
     }

@@ -84,6 +84,9 @@ bool ahead_has_applied(const struct ahead *ahead, uint64_t index);
 uint64_t ahead_executed(const struct ahead *ahead);
 bool ahead_waits_for_l1(const struct ahead *ahead);
 
+/* The state lacks more of the known pre-blocks than load explains, as during a replay. */
+bool ahead_is_catching_up(const struct ahead *ahead);
+
 /* NULL while no state is served, or if its kernel reports no outcomes. Otherwise the view has a store. */
 const struct outcome_features *ahead_features(const struct ahead *ahead);
 struct outcomes_view ahead_outcomes(const struct ahead *ahead);

@@ -1,6 +1,9 @@
 /* What the admission check and the API ask about the served state. */
 #include "sequencer/ahead/internal.h"
 
+#define USUAL_LAG_PREBLOCKS 32u
+#define USUAL_LAG_US        2000000u
+
 bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
 {
     return ahead_serves_state(ahead) && optimistic_index(ahead->shared.optimistic) >= index &&
@@ -10,6 +13,14 @@ bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
 uint64_t ahead_executed(const struct ahead *ahead)
 {
     return optimistic_index(ahead->shared.optimistic);
+}
+
+bool ahead_is_catching_up(const struct ahead *ahead)
+{
+    const uint64_t executed = ahead_executed(ahead);
+
+    return chain_tip(ahead->shared.options.chain) > executed + USUAL_LAG_PREBLOCKS ||
+           ahead_age_us(ahead, executed + 1) > USUAL_LAG_US;
 }
 
 bool ahead_waits_for_l1(const struct ahead *ahead)
