@@ -36,7 +36,7 @@ ROOMS = [
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
     ("shared", "common/key_tables", "key_tables.h", "agreed"),
     ("shared", "common/legacy", "legacy.h", "agreed"),
-    ("shared", "common/config", "config.h fields.h alarm_file.h", "agreed common"),
+    ("shared", "common/config", "config.h fields.h alarm_file.h pasted.h", "agreed common"),
     ("shared", "common/db", "db.h", "agreed common common/config"),
     ("shared", "common/access", "access.h admitted.h member_certificate.h", "agreed common common/config"),
     ("shared", "common/membership", "membership.h loop_load.h member_access.h motion_change.h",

@@ -74,6 +74,8 @@ static const char *find_path_problem(const char *path)
 {
     const bool has_name = path[0] != '\0' && isalpha((unsigned char)path[1]);
 
+    if (path[0] == '"' || path[0] == '\'')
+        return "begins with a quote that has no partner; remove it, or write ./ before this name";
     if (path[0] == '~')
         return "only ~/ stands for a home folder; write the whole path, or ./ before this name";
     if ((path[0] == '$' && (has_name || path[1] == '{' || path[1] == '(')) ||

@@ -1,7 +1,9 @@
 #include "sequencer/rows/fields.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "common/config/pasted.h"
 #include "common/json_hex.h"
 #include "common/wallet/wallet.h"
 #include "sequencer/outcomes/outcomes.h"
@@ -181,7 +183,19 @@ static bool parse_field(uint8_t *ret_bytes, const struct table_field *field, str
     return true;
 }
 
-static bool refuse_field(const struct table_field *field, struct error_line *error)
+static bool has_padding(const char *text)
+{
+    char *meant = pasted_trim(text, strlen(text));
+    const bool differs = strcmp(meant, text) != 0;
+
+    free(meant);
+    return differs;
+}
+
+/* `given` is NULL unless the field was given as text. */
+static bool refuse_field(const struct table_field *field,
+                         const char *given,
+                         struct error_line *error)
 {
     static const char *const forms[] = {[TABLE_TYPE_UNSIGNED] = "a number",
                                         [TABLE_TYPE_SIGNED] = "a number",
@@ -202,8 +216,10 @@ static bool refuse_field(const struct table_field *field, struct error_line *err
         (void)snprintf(expected, sizeof expected, "%u hex digits", 2u * field->bytes);
     else
         (void)snprintf(expected, sizeof expected, "%s", forms[field->type]);
-    (void)error_line_set(error, ERR_MALFORMED, "field %.*s (%s): expected %s", (int)field->name.len,
-                         field->name.data, type_text(type, field), expected);
+    (void)error_line_set(
+        error, ERR_MALFORMED, "field %.*s (%s): expected %s%s", (int)field->name.len,
+        field->name.data, type_text(type, field), expected,
+        given != NULL && has_padding(given) ? "; remove the blanks or quotes around it" : "");
     return false;
 }
 
@@ -256,8 +272,10 @@ static bool parse_items(uint8_t *key,
     }
     for (size_t i = 0; i < (is_whole ? fields->count : count); i++) {
         const struct table_field *field = &fields->items[i];
+        const json_t *item = json_array_get(items, i);
 
-        if (!parse_item(key, field, json_array_get(items, i))) return refuse_field(field, error);
+        if (!parse_item(key, field, item))
+            return refuse_field(field, json_string_value(item), error);
         key += field->bytes;
     }
     return true;

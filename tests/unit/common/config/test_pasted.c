@@ -110,6 +110,7 @@ static void a_path_is_expanded_or_refused(void **state)
     expect(DIRECTORY, "${HOME}/a", "!not expanded");
     expect(DIRECTORY, "%APPDATA%/a", "!not expanded");
     expect(DIRECTORY, "file:///a", "!without file://");
+    expect(DIRECTORY, "\"a", "!no partner");
     expect(DIRECTORY, "C:\\a", "!Windows");
     expect_of(DIRECTORY, "--data-dir", "{dir}/a", "!--config");
 

@@ -89,6 +89,7 @@ static void a_refusal_names_its_field(void **state)
             if (rows_key_parse(key, &fields, text, false, &error)) fail_msg("%s is taken", text);
             (void)snprintf(named, sizeof named, "field %s", field != NULL ? field : "");
             assert_non_null(strstr(error.text, field != NULL ? named : "JSON array"));
+            if (text[0] == ' ') assert_non_null(strstr(error.text, "remove the blanks"));
         }
     }
 }
