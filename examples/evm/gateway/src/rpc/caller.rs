@@ -22,6 +22,8 @@ pub struct Session {
     pub gateway: Arc<Gateway>,
     pub connection: Arc<Connection>,
     pub client: IpAddr,
+    /// It comes from a program or a web page of this machine.
+    pub is_local: bool,
     pub socket: Option<Arc<Socket>>,
 }
 

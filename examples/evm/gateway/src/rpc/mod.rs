@@ -117,6 +117,9 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "ots_traceTransaction" => otterscan::trace(caller, args).await,
 
         _ => match dev_command.filter(|_| testing::PREFIXES.iter().any(|prefix| method.starts_with(prefix))) {
+            Some(_) if !caller.is_local => {
+                Err(Code::MethodNotFound.error(format!("{method:.100} is only for programs and pages of this machine")))
+            }
             Some(command) => Box::pin(testing::dispatch(caller, command, method, args)).await,
             None => Err(Code::MethodNotFound.error(format!("Method not found: {method:.100}"))),
         },

@@ -13,7 +13,7 @@ use crate::rpc::{self, REQUEST_BYTES, Session};
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::header::{self, HeaderValue};
-use hyper::{Method, Request, StatusCode};
+use hyper::{Method, Request, StatusCode, Uri};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto;
 pub use proxies::{Proxies, Subnets};
@@ -80,7 +80,9 @@ async fn serve(
     let service = hyper::service::service_fn(|request: Request<Incoming>| {
         let client = proxies.client(peer, request.headers());
         connection.note_request(client);
-        let session = Session { gateway: gateway.clone(), connection: connection.clone(), client, socket: None };
+        let is_local = is_loopback(peer) && is_loopback(client) && has_local_origin(&request);
+        let session =
+            Session { gateway: gateway.clone(), connection: connection.clone(), client, is_local, socket: None };
         // HTTP/2 has many requests open on one connection.
         let _hold = connection.hold(Use::Other, TASK_BYTES);
         async move {
@@ -93,6 +95,19 @@ async fn serve(
     builder.http1().max_buf_size(BUFFER_BYTES).writev(true);
     builder.http2().max_concurrent_streams(100).max_send_buf_size(BUFFER_BYTES);
     connection.closed().run_until_cancelled(builder.serve_connection_with_upgrades(TokioIo::new(tcp), service)).await;
+}
+
+fn is_loopback(address: IpAddr) -> bool {
+    address.to_canonical().is_loopback()
+}
+
+/// A browser names the page's origin in every POST and WebSocket. Other programs name none.
+fn has_local_origin(request: &Request<Incoming>) -> bool {
+    request.headers().get(header::ORIGIN).is_none_or(|origin| {
+        let origin = Uri::try_from(origin.as_bytes()).unwrap_or_default();
+        let host = origin.host().unwrap_or_default().trim_matches(['[', ']']);
+        host == "localhost" || host.parse().is_ok_and(is_loopback)
+    })
 }
 
 async fn route(session: Session, request: Request<Incoming>) -> Response {

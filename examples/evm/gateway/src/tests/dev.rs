@@ -92,3 +92,24 @@ async fn bad_arguments_and_a_failed_command_get_one_line() {
     }
     assert_eq!(world.result("evm_revert", json!(["0x9"])).await, false);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_foreign_page_cannot_use_the_methods_for_tests() {
+    let world = dev_world().await;
+    world.gateway.dev.command.set("/nonexistent/program".into()).unwrap();
+    let url = world.listen().await;
+    let call = br#"{"jsonrpc":"2.0","id":1,"method":"evm_snapshot"}"#;
+    for (origin, is_served) in [
+        ("", true),
+        ("http://localhost:3000", true),
+        ("http://127.0.0.1", true),
+        ("http://[::1]:3000", true),
+        ("https://example.org", false),
+        ("http://localhost.example.org", false),
+        ("null", false),
+    ] {
+        let header = if origin.is_empty() { String::new() } else { format!("Origin: {origin}\r\n") };
+        let answer = String::from_utf8(super::serving::exchange(&url, "POST /", &header, call).await.1).unwrap();
+        assert!(answer.contains(if is_served { "result" } else { "of this machine" }), "{origin}: {answer}");
+    }
+}

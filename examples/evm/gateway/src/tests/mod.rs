@@ -70,7 +70,7 @@ impl World {
         let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&directory).unwrap());
         let client = [127, 0, 0, 1].into();
         let connection = gateway.clients.connect(client);
-        let session = rpc::Session { gateway: gateway.clone(), connection, client, socket: None };
+        let session = rpc::Session { gateway: gateway.clone(), connection, client, is_local: true, socket: None };
         Self { fake, session, gateway, directory }
     }
 

@@ -31,7 +31,7 @@ async fn request(url: &str, line: &str, headers: &str, body: &[u8]) -> (String, 
     (head, stream)
 }
 
-async fn exchange(url: &str, line: &str, header: &str, body: &[u8]) -> (String, Vec<u8>) {
+pub(super) async fn exchange(url: &str, line: &str, header: &str, body: &[u8]) -> (String, Vec<u8>) {
     let (head, mut stream) = request(url, line, &format!("{header}Connection: close"), body).await;
     let mut body = vec![];
     stream.read_to_end(&mut body).await.unwrap();
