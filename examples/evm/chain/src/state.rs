@@ -11,7 +11,7 @@ type Result<T> = std::result::Result<T, StorageError>;
 
 pub struct State<'a> {
     storage: &'a dyn Storage,
-    /// Every key that was read or written.
+    /// Every key that was written, or read from the storage.
     values: BTreeMap<Key, Change>,
     /// Code whose jump destinations are known.
     analyzed: BTreeMap<B256, Bytecode>,
@@ -112,7 +112,11 @@ impl revm::Database for State<'_> {
     }
 
     fn storage(&mut self, address: Address, slot: U256) -> Result<U256> {
-        Ok(U256::from_be_slice(self.value(Key::Slot(address, slot.into()))?))
+        let (slot, key) = (slot.into(), Key::Slot(address, slot.into()));
+        if self.storage.is_known_zero(address, slot) && !self.values.contains_key(&key) {
+            return Ok(U256::ZERO);
+        }
+        Ok(U256::from_be_slice(self.value(key)?))
     }
 
     fn block_hash(&mut self, number: u64) -> Result<B256> {

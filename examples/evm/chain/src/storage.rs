@@ -141,6 +141,11 @@ impl Account {
 pub trait Storage {
     /// The `value` of `Key::unpack`.
     fn read(&self, key: Key) -> Result<Bytes, StorageError>;
+
+    /// True only if the slot is zero, and asking this again costs less than remembering it.
+    fn is_known_zero(&self, _address: Address, _slot: B256) -> bool {
+        false
+    }
 }
 
 #[derive(Debug, PartialEq)]

@@ -48,6 +48,10 @@ use std::time::{Duration, Instant};
 use submissions::Submissions;
 use tokio::sync::{Notify, broadcast, oneshot, watch};
 
+/// The C library returns a large call's memory to the system at once, and the next call pays for each page again.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// A filter or subscription ends when it falls this far behind.
 const BLOCKS_KEPT: usize = 1024;
 /// A block counts once more for each such size, which bounds the memory of waiting events.

@@ -5,13 +5,12 @@
 //! an entry is empty.** An entry stays true if a reorganization removes a block above the anchor, because it is never
 //! taken from such a block. A pruned anchor leaves its changes in the base, and its child becomes the anchor.
 
-use super::{BASE, BASE_ANCHOR, CHANGES, ChangeKey, ChangeValues, History, Removal, Snapshot, has};
+use super::{BASE, BASE_ANCHOR, History, Removal, Snapshot, has};
 use crate::error::Result;
 use alloy_primitives::Bytes;
 use evm_chain::block::Block;
 use evm_chain::storage::Key;
-use redb::{ReadOnlyTable, ReadableTable, ReadableTableMetadata, WriteTransaction};
-use std::ops::RangeInclusive;
+use redb::{ReadableTable, WriteTransaction};
 
 #[derive(Clone, Copy)]
 pub struct Anchor {
@@ -19,33 +18,7 @@ pub struct Anchor {
     pub is_complete: bool,
 }
 
-/// The whole state after one block. It keeps its snapshot open.
-pub struct WholeState {
-    changes: ReadOnlyTable<ChangeKey, ChangeValues>,
-    /// None if it has no entry, as on a real chain whose history begins at block 0.
-    base: Option<ReadOnlyTable<&'static [u8], &'static [u8]>>,
-    number: u64,
-    segment: RangeInclusive<u64>,
-}
-
-impl WholeState {
-    pub fn read(&self, key: Key) -> Result<Bytes> {
-        let (name, first, last) = (&key.to_bytes()[..], *self.segment.start(), *self.segment.end());
-        // A key that no block has changed takes only this search.
-        let found = self.changes.range((name, first)..)?.next().transpose()?;
-        let Some((at, values)) = found.filter(|(at, _)| at.value().0 == name && at.value().1 <= last) else {
-            let entry = self.base.as_ref().map(|base| base.get(name)).transpose()?.flatten();
-            return Ok(entry.map_or_else(|| empty(key), |value| Bytes::copy_from_slice(value.value())));
-        };
-        if at.value().1 > self.number {
-            return Ok(Bytes::copy_from_slice(values.value().0));
-        }
-        let newest = self.changes.range((name, first)..=(name, self.number))?.next_back().transpose()?;
-        Ok(Bytes::copy_from_slice(newest.map_or(values, |(_, values)| values).value().1))
-    }
-}
-
-fn empty(key: Key) -> Bytes {
+pub(super) fn empty(key: Key) -> Bytes {
     if matches!(key, Key::Slot(..)) { Bytes::from_static(&[0; 32]) } else { key.unpack(None).value }
 }
 
@@ -56,16 +29,6 @@ impl Snapshot {
 
     pub fn has_in_base(&self, key: Key) -> Result<bool> {
         Ok(self.reader.open_table(BASE)?.get(&key.to_bytes()[..])?.is_some())
-    }
-
-    /// Takes the number of a block that the history has. None unless that block's segment has a complete base.
-    pub fn whole_state(&self, number: u64) -> Result<Option<WholeState>> {
-        let segment = self.segment(number)?;
-        if !self.anchor()?.is_some_and(|anchor| anchor.is_complete && segment.contains(&anchor.number)) {
-            return Ok(None);
-        }
-        let (changes, base) = (self.reader.open_table(CHANGES)?, self.reader.open_table(BASE)?);
-        Ok(Some(WholeState { changes, base: (!base.is_empty()?).then_some(base), number, segment }))
     }
 }
 

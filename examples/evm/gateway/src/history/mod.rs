@@ -8,12 +8,12 @@ mod base;
 mod excerpt;
 mod finalized;
 mod snapshot;
+mod whole;
 
 use crate::error::{Code, Error, Result};
 use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Address;
 use alloy_rlp::Encodable;
-pub use base::WholeState;
 use evm_chain::block::{Block, Executed};
 use evm_chain::config::Config;
 pub use excerpt::Excerpt;
@@ -25,6 +25,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
+pub use whole::WholeState;
 
 /// A key of the state and a block's number; the old and the new value.
 type ChangeKey = (&'static [u8], u64);

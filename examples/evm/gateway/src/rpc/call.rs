@@ -11,7 +11,7 @@ use crate::prices;
 use crate::state::StateAt;
 use alloy_consensus::Header;
 use alloy_eips::BlockId;
-use alloy_primitives::{B256, Bytes, TxKind, U64, U256, keccak256};
+use alloy_primitives::{Address, B256, Bytes, TxKind, U64, U256, keccak256};
 use alloy_rlp::Encodable;
 use alloy_rpc_types_eth::state::StateOverride;
 use alloy_rpc_types_eth::{AccessListResult, BlockOverrides, TransactionRequest};
@@ -201,6 +201,11 @@ impl Storage for Overridden {
             self.failure.set(Some(error));
             StorageError(message)
         })
+    }
+
+    fn is_known_zero(&self, address: Address, slot: B256) -> bool {
+        self.overrides.get(&address).is_none_or(|changed| changed.state.is_none() && changed.state_diff.is_none())
+            && self.whole.as_ref().is_some_and(|whole| whole.is_unwritten(Key::Slot(address, slot)))
     }
 }
 

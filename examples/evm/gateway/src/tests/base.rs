@@ -54,6 +54,13 @@ impl World {
                 let expected = chains[number as usize].read(key).unwrap();
                 assert_eq!(state.read(key).await.unwrap(), expected, "{key:?} in block {number}");
             }
+            if let Some(whole) = state.whole().unwrap() {
+                (0..8).for_each(|each| drop(whole.read(slot(each)).unwrap()));
+                assert!(whole.is_unwritten(slot(200)));
+                for key in (0..8).map(slot).filter(|key| whole.is_unwritten(*key)) {
+                    assert_eq!(chains[number as usize].read(key).unwrap()[..], [0; 32], "{key:?} in block {number}");
+                }
+            }
         }
         self.fake().key_reads - before
     }
@@ -74,6 +81,22 @@ async fn a_call_asks_for_no_slot() {
     world.result("debug_traceTransaction", json!([keccak256(pay_carol(0, 1)), {"tracer": "prestateTracer"}])).await;
     assert_eq!(world.result("eth_getBalance", json!([BOB.address()])).await, json!(FUNDS));
     assert_eq!(world.fake().key_reads, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_sees_a_value_between_empty_slots() {
+    let world = World::new(100);
+    world.plant();
+    world.store(5, 4);
+    world.follow().await;
+    world.census().unwrap();
+    // Reads the slots 9 and 4, and returns slot 5 plus slot 7.
+    let code = "0x6009546004546005546007540160005260205ff3";
+    let word = |number| B256::with_last_byte(number).to_string();
+    for (changed, sum) in [(json!({"code": code}), 4), (json!({"code": code, "stateDiff": {word(7): word(2)}}), 6)] {
+        let params = json!([{"to": PLANTED}, "latest", {PLANTED.to_string(): changed}]);
+        assert_eq!(world.result("eth_call", params).await, word(sum));
+    }
 }
 
 /// Blocks, reorganizations, pruning, gaps and their closing come between any two pages of the census.
