@@ -153,6 +153,7 @@ async function pay({ signer, address }, action) {
   } catch (error) {
     if (!(error instanceof Rejected && error.transaction)) throw error;
     const isShown = say(messageOf(error), true);
+    if (error.outcome.cause === "lifetime") return rollup.forgetCall(id); // a rewind has taken the time back
     rollup.callStatus(error.transaction, FOREVER).then(() => correctWhenFinal(id, action, null, isShown), report);
   }
 }
@@ -163,8 +164,10 @@ async function resume(address) {
   for (const { id, action, sender, last } of await rollup.pendingCalls(FOREVER)) {
     if (sender !== address || last === "rejected") continue;
     sayWaiting(action);
-    const outcome = (await rollup.resumeCall(id, FOREVER))?.outcome;
-    correctWhenFinal(id, action, outcome, sayResult(action, outcome));
+    // A call whose result the sequencer no longer has must not hold up the later ones.
+    await rollup.resumeCall(id, FOREVER).then((status) => {
+      correctWhenFinal(id, action, status?.outcome, sayResult(action, status?.outcome));
+    }, report);
   }
 }
 
