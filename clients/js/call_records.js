@@ -14,7 +14,7 @@ import { digestOf } from "./proof.js";
  *   opened: number, since: number, last: PendingCall["last"], signature: "valid" | "refused" | null,
  *   settled: { status: CallStatus["status"], outcome: Outcome | null, history: string | null } | null }} CallRecord */
 
-/** Settles or removes a record if it can. `takesNews` allows a final status that the application was not told.
+/** Settles or removes a record if it can. `takesNews` allows a failure that the application was not told.
  * @typedef {(entry: Entry, takesNews: boolean) => Promise<boolean>} Settler */
 
 /** `text` is as it was stored.

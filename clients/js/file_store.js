@@ -56,7 +56,7 @@ export class FileStore {
         const place = join(this.#keys, key);
         if (next === null ? !found || (await this.#remove(place, found.name)) : await this.#write(place, found?.name, next)) return true;
       }
-      throw new DsnError(`the store is damaged: ${join(this.#keys, key)} cannot be changed`);
+      throw new DsnError(`the store is damaged: ${join(this.#keys, key)} cannot be changed; remove other programs' files from it`);
     });
   }
 

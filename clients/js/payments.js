@@ -120,7 +120,7 @@ export class Payments {
   async #isLive(record, waitMs) {
     const lifeMs = expiryMsOf(hexToBytes(record.transaction)) - (await this.#host.clockMs(waitMs));
     return lifeMs <= LIFETIME_MS_MAX && this.#ask(record, waitMs)
-      .then(({ status }) => status.status === "pending", (failure) => (isDenied(failure) ? failure.status === 403 && lifeMs > 0 : Promise.reject(failure)));
+      .then(({ status }) => status.status === "pending", (failure) => (isDenied(failure) ? lifeMs > 0 : Promise.reject(failure)));
   }
 
   /** @param {CallRecord} record @param {number} waitMs @returns {Promise<{ status: CallStatus, history: string | null }>} */
@@ -299,7 +299,8 @@ export class Payments {
       const [{ status, history }, { last }] = [answer, entry.record];
       if (status.status === "unknown") return last === "applied" && this.#records.isOld(entry) && this.#records.remove(entry);
       const isNews = status.status !== (last === "rejected" ? "never" : last);
-      return FINAL_STATUSES.includes(status.status) && (takesNews || !isNews) && this.#records.settle(entry, status, history, isNews);
+      const maySettle = !isNews || (takesNews && status.status !== "applied");
+      return FINAL_STATUSES.includes(status.status) && maySettle && this.#records.settle(entry, status, history, isNews);
     };
   }
 }

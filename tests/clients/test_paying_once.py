@@ -336,6 +336,20 @@ class PayingOnce(unittest.TestCase):
         self.assertEqual([world.client().forget_call("lost") for _ in "12"], [True, False])
         self.assertEqual(len(world.texts), 2)
 
+    def test_an_applied_call_stays_until_its_result_was_told(self):
+        world = self.world
+        self.enterContext(mock.patch("dsn.call_records.now_ms", lambda: 1000 * world.now))
+        with mock.patch.object(world, "outcome_of", side_effect=Crash):
+            self.assertRaises(Crash, world.pay, "lost")
+        with mock.patch("dsn.payments.ask_call_status", side_effect=dsn.Refused("proxy", 400, "bad_request", "no")):
+            self.assertRaisesRegex(dsn.Error, "is pending", lambda: world.client().forget_call("lost"))
+        for name in "ab":
+            world.finalize()
+            world.now += 31 * DAY
+            world.pay(name)
+        self.assertIn("lost", [call.id for call in world.client().pending_calls()])
+        self.assertEqual((world.pay("lost").ok, world.signatures), (True, 3))
+
     def test_a_late_expiry_blocks_no_id(self):
         world = self.world
         self.assertRaisesRegex(ValueError, "^expires: .*24 hours", world.pay, "a", expires=world.now + DAY + 1)

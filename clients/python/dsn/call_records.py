@@ -54,7 +54,7 @@ class Entry:
         return f"{self.key}-{self.record['opened']}"
 
 
-# Settles or removes a record if it can. The flag allows a final status that the application was not told.
+# Settles or removes a record if it can. The flag allows a failure that the application was not told.
 Settler = Callable[[Entry, bool], bool]
 
 

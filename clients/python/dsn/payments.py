@@ -116,7 +116,7 @@ class Payments:
         except Refused as refusal:
             if refusal.status not in (400, 403):
                 raise
-            return refusal.status == 403 and left > 0
+            return left > 0
 
     def signing_lock(self, key: str) -> Any:
         """So that concurrent calls ask the signer once."""
@@ -168,7 +168,7 @@ class Payments:
             if status == "unknown":
                 return last == "applied" and self.records.is_old(entry) and self.records.remove(entry)
             is_news = status != ("never" if last == "rejected" else last)
-            may_settle = status in FINAL_STATUSES and (takes_news or not is_news)
+            may_settle = status in FINAL_STATUSES and (not is_news or (takes_news and status != "applied"))
             return may_settle and self.records.settle(entry, answer, is_news)
 
         return settle

@@ -277,6 +277,20 @@ test("without its outcome, only an applied call is forgotten in time", async (t)
   assert.deepEqual([await world.tab().forgetCall("lost"), await world.tab().forgetCall("lost"), world.texts.size], [true, false, 2]);
 });
 
+test("an applied call stays until its result was told", async (t) => {
+  const world = new World(t, 1);
+  t.mock.method(Date, "now", () => 1000 * world.now);
+  await assert.rejects(world.pay(world.tab(), "lost", { onSigned: () => assert.fail() }));
+  await world.tab().send(world.records()[0].transaction);
+  for (const id of ["a", "b"]) {
+    world.finalize();
+    world.now += 31 * DAY;
+    await world.pay(world.tab(), id);
+  }
+  assert.ok(idsOf(await world.tab().pendingCalls()).includes("lost"));
+  assert.deepEqual([wasApplied(await world.pay(world.tab(), "lost")), world.signatures], [true, 3]);
+});
+
 test("a late expiry blocks no id", async (t) => {
   const world = new World(t, 1);
   t.mock.method(Date, "now", () => 1000 * world.now);
