@@ -17,6 +17,7 @@ const OBSERVER = "http://127.0.0.1:64000";
 const rollup = new Rollup(OBSERVER);
 const FOREVER = { waitMs: Infinity };
 const CHOSEN = "payments: the chosen account";
+const DAMAGED = "The record of an earlier payment is damaged, and it may be this one. Have you checked the activity, and want to pay?";
 const POLL_MS = 1000;
 const tezosWallet = new TezosWallet(onTezosWalletChanged);
 const proven = new Set(); // addresses that have given a valid signature
@@ -146,6 +147,10 @@ const sayWaiting = (action) => say(`Signed: ${shorten(action)}. Waiting for the 
 /** @param {Account} payer @param {string} action */
 async function pay({ signer, address }, action) {
   const calls = await rollup.pendingCalls(FOREVER);
+  for (const damaged of calls.filter((call) => call.last === "unreadable")) {
+    if (!confirm(DAMAGED)) throw new Problem("Nothing was sent.");
+    await rollup.forgetCall(damaged.id);
+  }
   const id = calls.find((call) => call.sender === address && call.action === action && call.last !== "applied")?.id ?? newId();
   try {
     const outcome = await rollup.call(signer, action, { id, onSigned: () => sayWaiting(action), ...FOREVER });
@@ -164,10 +169,12 @@ async function resume(address) {
   for (const { id, action, sender, last } of await rollup.pendingCalls(FOREVER)) {
     if (sender !== address || last === "rejected") continue;
     sayWaiting(action);
-    // A call whose result the sequencer no longer has must not hold up the later ones.
-    await rollup.resumeCall(id, FOREVER).then((status) => {
-      correctWhenFinal(id, action, status?.outcome, sayResult(action, status?.outcome));
-    }, report);
+    try {
+      const outcome = (await rollup.resumeCall(id, FOREVER))?.outcome;
+      correctWhenFinal(id, action, outcome, sayResult(action, outcome));
+    } catch (error) {
+      report(error); // a call whose result the sequencer no longer has must not hold up the later ones
+    }
   }
 }
 
