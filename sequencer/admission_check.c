@@ -27,6 +27,7 @@ struct pending {
     struct wallet_call call; /* a view of `transaction` */
     const char *obstacle;    /* that the call had then */
     uint64_t settled;        /* in_flight_settled then */
+    bool is_stale;           /* the state was catching up then */
     struct trial *trial;
 
     size_t len;
@@ -162,7 +163,7 @@ static void judge(struct check *ret_check, struct pending *pending)
         if (may_be_in_gap(ahead, outcome))
             make_busy(ret_check, "this sequencer's history is incomplete, and it is replaying the "
                                  "range in which the call may have run");
-        else if (outcome->cause != OUTCOME_CAUSE_SIGNATURE && ahead_is_catching_up(ahead))
+        else if (outcome->cause != OUTCOME_CAUSE_SIGNATURE && pending->is_stale)
             make_busy(ret_check, "this sequencer is catching up, and cannot judge the call yet");
         else
             refuse(ret_check, pending->query, outcome, NULL);
@@ -190,6 +191,7 @@ static void start(struct pending *pending)
     pending->is_call = wallet_call_decode(&pending->call, transaction_of(pending)) &&
                        outcome_features_take(features, pending->call.version);
     pending->obstacle = find_obstacle(pending);
+    pending->is_stale = ahead_is_catching_up(ahead);
     if (pending->obstacle == NULL)
         pending->query =
             ahead_query(ahead, AHEAD_FOR_ADMISSION, pending->client, transaction_of(pending));
@@ -256,7 +258,9 @@ static void end_checks(struct admission *admission, struct queue *queue)
         if (first == NULL || first->is_running) break;
         judge(&check, first);
         if (first->is_running) break;
-        check.may_wait = check.result == CHECK_BUSY && first->is_call;
+        /* Each poll would run a stale check again, which delays the state that it waits for. */
+        check.may_wait = check.result == CHECK_BUSY && first->is_call &&
+                         (!first->is_stale || first->obstacle != NULL);
         queue->started_count--;
         admission->started_count--;
         end_first(admission, queue, &check);
