@@ -69,13 +69,22 @@ char *pasted_trim(const char *text, size_t len)
     return copy_of(whole);
 }
 
+/* A name can end with an apostrophe. */
+static bool has_lone_quote(const char *path)
+{
+    struct bytes text = {(const uint8_t *)path, strlen(path)};
+
+    for (size_t i = 0; i < sizeof quotes / sizeof quotes[0]; i++)
+        if (cut_prefix(&text, quotes[i][0])) return true;
+    return cut_suffix(&text, "\"") || cut_suffix(&text, "\u201d");
+}
+
 /* A program that creates its folder would take each of these as a name in the working directory. */
 static const char *find_path_problem(const char *path)
 {
     const bool has_name = path[0] != '\0' && isalpha((unsigned char)path[1]);
 
-    if (path[0] == '"' || path[0] == '\'')
-        return "begins with a quote that has no partner; remove it, or write ./ before this name";
+    if (has_lone_quote(path)) return "has a quote without a partner; remove it";
     if (path[0] == '~')
         return "only ~/ stands for a home folder; write the whole path, or ./ before this name";
     if ((path[0] == '$' && (has_name || path[1] == '{' || path[1] == '(')) ||

@@ -110,7 +110,9 @@ static void a_path_is_expanded_or_refused(void **state)
     expect(DIRECTORY, "${HOME}/a", "!not expanded");
     expect(DIRECTORY, "%APPDATA%/a", "!not expanded");
     expect(DIRECTORY, "file:///a", "!without file://");
-    expect(DIRECTORY, "\"a", "!no partner");
+    expect(DIRECTORY, "\"a", "!without a partner");
+    expect(DIRECTORY, "a\"", "!without a partner");
+    expect(DIRECTORY, "\u201ca", "!without a partner");
     expect(DIRECTORY, "C:\\a", "!Windows");
     expect_of(DIRECTORY, "--data-dir", "{dir}/a", "!--config");
 
