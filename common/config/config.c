@@ -95,7 +95,7 @@ static enum status clean(struct loader *loader,
                          const struct config_field *field,
                          void *values)
 {
-    const char *problem = config_clean(loader->program, field, values);
+    const char *problem = config_clean(config_value_name(loader->program, field), field, values);
 
     return problem == NULL ? OK
                            : error_line_set(loader->error, ERR_CONFIG, "%s: %s", where, problem);

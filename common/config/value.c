@@ -172,12 +172,10 @@ static enum pasted_kind pasted_kind_of(const char *value_name)
                                                                              : PASTED_WORD;
 }
 
-const char *config_clean(const struct config_program *program,
-                         const struct config_field *field,
-                         void *values)
+const char *config_clean(const char *value_name, const struct config_field *field, void *values)
 {
     void *at = (char *)values + field->offset;
-    const enum pasted_kind kind = pasted_kind_of(config_value_name(program, field));
+    const enum pasted_kind kind = pasted_kind_of(value_name);
     const char *problem = field->kind == CONFIG_STRING ? pasted_clean(at, kind) : NULL;
     struct config_list *list = at;
 

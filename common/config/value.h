@@ -14,9 +14,7 @@ bool config_set_text(const struct config_field *field, void *values, const char 
 bool config_set_json(const struct config_field *field, void *values, const json_t *json);
 
 /* After that: pasted_clean of a text or list, by its config_value_name. NULL, or why the value is refused. */
-const char *config_clean(const struct config_program *program,
-                         const struct config_field *field,
-                         void *values);
+const char *config_clean(const char *value_name, const struct config_field *field, void *values);
 
 /* Why such a value was refused; "" when config_expected says it all. */
 const char *config_cause(const struct config_field *field, const char *text);
