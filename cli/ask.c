@@ -8,6 +8,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/http/http.h"
+#include "common/json_parse.h"
 #include "common/tezos/tezos.h"
 #include "common/wallet/wallet.h"
 
@@ -75,8 +76,8 @@ static void on_done(void *context, const struct tezos_reply *reply)
 {
     struct question *question = context;
     json_t *json = reply->json != NULL ? json_incref(reply->json)
-                                       : json_loadb((const char *)reply->body.data, reply->body.len,
-                                                    JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+                                       : json_parse(NULL, reply->body,
+                                                    JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DENSE);
     const char *refusal =
         reply->code == 0 ? reply->failure : json_string_value(json_object_get(json, "message"));
     const json_int_t asked_ms = json_integer_value(json_object_get(json, "retry_after_ms"));

@@ -1,6 +1,7 @@
 #include "observer/election.h"
 
 #include "common/clock.h"
+#include "common/json_parse.h"
 #include "common/membership/membership.h"
 #include "common/wallet/wallet.h"
 
@@ -122,7 +123,7 @@ static void count_answers(struct election_view *view, const struct committee *co
         struct knock_call *call = view->calls[i];
 
         if (call != NULL && knock_call_is_done(call) && knock_call_answer(call, &text)) {
-            json_t *answer = json_loadb((const char *)text.data, text.len, 0, NULL);
+            json_t *answer = json_parse(NULL, text, 0);
 
             count_answer(view, &poll, committee, i, answer);
             json_decref(answer);

@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
+#include "common/json_parse.h"
 
 /* Who begins to watch is told of so many rounds. So is who has fallen behind further than members remember the order:
  * back to their older checkpoint, and the records that it rests on. */
@@ -209,8 +210,7 @@ static void on_answer(void *context, const struct http_response *response)
     json_t *json = NULL;
 
     graph->call = NULL;
-    if (response->code == 200)
-        json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    if (response->code == 200) json = json_parse(NULL, response->body, JSON_DENSE);
     if (json == NULL || number(json, "epoch") != graph->epoch ||
         is_from_the_future(graph, json_object_get(json, "vertices")) ||
         is_from_the_future(graph, json_object_get(json, "anchors")))

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/election/election.h"
 #include "common/json_fields.h"
+#include "common/json_parse.h"
 #include "common/log.h"
 #include "common/membership/member_access.h"
 
@@ -148,7 +149,7 @@ static bool is_foreign(struct question *question, const json_t *json, const char
 static json_t *read_body(const struct http_response *response)
 {
     if (response->code != 200) return NULL;
-    return json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    return json_parse(NULL, response->body, 0);
 }
 
 static void on_answer(void *context, const struct http_response *response)

@@ -4,7 +4,7 @@
   rooms       whoever is outside a room includes only its door, and only doors that the room's row names
   names       inside a room no file repeats the room's name; include guards carry the path; own header first
   dead files  a room's meson.build, or scripts/build_kernel.sh, names every .c file of the room
-  calls       functions that overrun, truncate in silence or start a shell
+  calls       functions that overrun, truncate in silence, start a shell or take unbounded memory
   size        functions of at most 70 lines, files of at most 700 (scripts/check/lint_long.txt: may only shrink)
   text        no tabs, no trailing blanks, no leftover markers, no // comments, no paths of one machine;
               a .c file that a comment names exists
@@ -208,6 +208,8 @@ def check_code(path, code):
         match = calls.search(line)
         if match:
             report(path, number, f"{match.group(1)}: use {BANNED[match.group(1)]}")
+        if re.search(r"\bjson_load\w*\(", line) and not path.startswith(("tests/", "common/json_parse.c")):
+            report(path, number, "jansson's parser has no limit: use json_parse")
         if "//" in line:
             report(path, number, "a // comment")
 

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/json_parse.h"
+
 #define FILE_BYTES_MAX 16384u
 
 static bool read_periods(struct spending *ret, const json_t *fees)
@@ -31,7 +33,7 @@ enum status spending_read(struct spending *ret, const char *path, struct error_l
     if (access(path, F_OK) != 0 && errno == ENOENT) return OK;
     const enum status status = text_file_read(&file, path, FILE_BYTES_MAX, false, error);
     if (status != OK) return status;
-    json_t *json = json_loadb(file.text, file.len, 0, NULL);
+    json_t *json = json_parse(NULL, (struct bytes){(const uint8_t *)file.text, file.len}, 0);
     const bool is_good = json_integer_value(json_object_get(json, "version")) == SPENDING_VERSION &&
                          read_periods(ret, json_object_get(json, "fees"));
     json_decref(json);

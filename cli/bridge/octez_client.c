@@ -8,6 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/json_parse.h"
+
 /* A block's operations in JSON are far smaller. */
 #define ANSWER_BYTES_MAX (64 << 20)
 
@@ -59,7 +61,8 @@ json_t *octez_client_get(bool *ret_has_answer, const char *program, const char *
         char *text = mmap(NULL, (size_t)len, PROT_READ, MAP_PRIVATE, output, 0);
 
         CHECK(text != MAP_FAILED);
-        json = json_loadb(text, (size_t)len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+        json = json_parse(NULL, (struct bytes){(const uint8_t *)text, (size_t)len},
+                          JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DENSE);
         (void)munmap(text, (size_t)len);
     }
     close(output);

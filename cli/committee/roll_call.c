@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
+#include "common/json_parse.h"
 #include "common/log.h"
 #include "common/membership/member_access.h"
 
@@ -33,8 +34,7 @@ static void on_done(void *context, const struct http_response *response)
     else
         snprintf(answer->failure, sizeof answer->failure, "not a status, but HTTP code %d",
                  response->code);
-    if (response->code == 200)
-        answer->json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    if (response->code == 200) answer->json = json_parse(NULL, response->body, 0);
     if (--*question->waiting == 0) event_base_loopbreak(question->base);
 }
 

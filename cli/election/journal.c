@@ -10,6 +10,7 @@
 #include "cli/bond/contract.h"
 #include "cli/bridge/tez_text.h"
 #include "common/json_fields.h"
+#include "common/json_parse.h"
 #include "common/log.h"
 
 #define JOURNAL_VERSION   2
@@ -200,7 +201,7 @@ enum status journal_read(json_t **ret,
 
     if (text_file_read(&file, path, JOURNAL_BYTES_MAX, false, &cause) == OK)
         journal = text_json_parse((struct bytes){(const uint8_t *)file.text, file.len},
-                                  JSON_REJECT_DUPLICATES, path, &cause);
+                                  JSON_REJECT_DUPLICATES | JSON_DENSE, path, &cause);
     text_file_free(&file);
     if (journal == NULL || check_journal(journal, path, mutez, days, &cause) != OK) {
         json_decref(journal);
@@ -239,8 +240,8 @@ static bool covers(const char *path, json_int_t days)
     const uint64_t age_s = u64_minus((uint64_t)time(NULL), (uint64_t)about.st_mtime);
     if (age_s >= period_s || text_file_read(&file, path, JOURNAL_BYTES_MAX, false, &unused) != OK)
         return false;
-    json_t *other =
-        text_json_parse((struct bytes){(const uint8_t *)file.text, file.len}, 0, path, &unused);
+    json_t *other = text_json_parse((struct bytes){(const uint8_t *)file.text, file.len},
+                                    JSON_DENSE, path, &unused);
     const uint64_t other_s = (uint64_t)json_integer_value(json_object_get(other, "days")) * DAY_S;
     const bool is_journal = head_problem(other) == NULL;
 

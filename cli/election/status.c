@@ -3,6 +3,7 @@
 #include "cli/election/session.h"
 #include "cli/escaped.h"
 #include "common/json_fields.h"
+#include "common/json_parse.h"
 
 #define PRINTED_BYTES_MAX 252u /* of a line */
 
@@ -192,7 +193,7 @@ static json_t *ask_member(const struct committee_file *file, authority_t member)
     json_t *answer = NULL;
 
     if (knock_ask(&text, &file->entries[member].primary, &knock) == OK) {
-        answer = json_loadb(text.text, text.len, 0, NULL);
+        answer = json_parse(NULL, (struct bytes){(const uint8_t *)text.text, text.len}, 0);
         text_file_free(&text);
     }
     if ((uint64_t)json_integer_value(json_object_get(answer, "epoch")) != file->committee.epoch) {

@@ -3,6 +3,7 @@
 #include "cli/bridge/tez_text.h"
 #include "cli/rollup/audit.h"
 #include "common/json_fields.h"
+#include "common/json_parse.h"
 #include "common/wallet/wallet.h"
 
 /* The rollup's type for version 1 of the contract, and for the later ones, as write_type gives them. */
@@ -125,7 +126,7 @@ static void check_backing(struct audit *audit, const char *contract)
                                                     json_string_length(json));
     json_decref(json);
     if (is_read) {
-        json_t *ticket = json_loads(TEZ_TICKET, 0, NULL);
+        json_t *ticket = json_parse(NULL, text_view(TEZ_TICKET), 0);
 
         json_object_set_new(ticket, "ticketer", json_string(contract));
         (void)snprintf(

@@ -21,6 +21,7 @@
 #include "common/directory.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
+#include "common/json_parse.h"
 #include "common/membership/member_access.h"
 
 /* Progress is checked this often. */
@@ -202,9 +203,7 @@ static void on_status(void *context, const struct http_response *response)
 {
     struct question *question = context;
     struct export *export = question->export;
-    json_t *json = response->code != 200
-                       ? NULL
-                       : json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    json_t *json = response->code != 200 ? NULL : json_parse(NULL, response->body, 0);
     const json_t *chain = member_status_chain(json, lineage_namespace(export->network->lineage));
     /* Not certified_index: a client may hold a receipt for a pre-block that awaits its certificate. */
     const json_int_t index = json_integer_value(json_object_get(chain, "preblock_index"));

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/json_parse.h"
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
@@ -153,7 +154,7 @@ json_t *text_json_parse(struct bytes text, size_t flags, const char *name, struc
     if (text.len == 0) text.data = (const uint8_t *)""; /* an empty body has none */
     const size_t mark = match(text, 0, BYTE_ORDER_MARK);
     text = (struct bytes){text.data + mark, text.len - mark};
-    json_t *json = json_loadb((const char *)text.data, text.len, flags, &where);
+    json_t *json = json_parse(&where, text, flags);
     if (json != NULL) return json;
     problem = json_problem(text, &where);
     (void)error_line_set(error, ERR_MALFORMED, "%s:%d: %s%s%s", name, where.line,

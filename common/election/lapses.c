@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/json_fields.h"
+#include "common/json_parse.h"
 
 #define VERSION 1
 #define KEPT_MS (LAPSES_DAYS * UINT64_C(86400000))
@@ -96,7 +97,7 @@ enum status lapses_parse(struct lapses *ret,
                          const char *name,
                          struct error_line *error)
 {
-    json_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
+    json_t *document = json_parse(NULL, text, 0);
 
     ret->count = 0;
     const enum status status = read_document(ret, document, name, error);

@@ -40,6 +40,7 @@ struct exchange {
     struct waiting *upload; /* NULL: the body is small */
     const struct http_route *route;
     char *body;
+    uint64_t discarded_bytes;      /* of a body that is refused */
     int code;                      /* of the reply */
     int len;                       /* -1: a stream, */
     int pipe;                      /* which is read from here; else -1 */

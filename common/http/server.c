@@ -456,8 +456,10 @@ static enum MHD_Result on_request(void *context,
     }
     if (*data_len > 0) {
         take_body(exchange, data, *data_len);
+        if (exchange->response != NULL) exchange->discarded_bytes += *data_len;
         *data_len = 0;
-        return MHD_YES;
+        /* libmicrohttpd sends no reply in the middle of a body. */
+        return exchange->discarded_bytes <= DISCARDED_MAX ? MHD_YES : MHD_NO;
     }
     return end_request(exchange);
 }

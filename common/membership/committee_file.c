@@ -12,6 +12,7 @@
 #include "common/format/format.h"
 #include "common/format/lanes.h"
 #include "common/json_hex.h"
+#include "common/json_parse.h"
 
 /* A hundred authorities take about 60 KB. */
 #define FILE_BYTES_MAX (1024u * 1024u)
@@ -391,7 +392,8 @@ enum status committee_file_parse(struct committee_file *ret,
                                  struct error_line *error)
 {
     json_error_t json_error;
-    json_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, &json_error);
+    json_t *root =
+        json_parse(&json_error, (struct bytes){(const uint8_t *)text, len}, JSON_REJECT_DUPLICATES);
     if (root == NULL) {
         return error_line_set(error, ERR_MALFORMED, "%s:%d: %s", name, json_error.line,
                               error_line_unquoted(json_error.text));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/http/http.h"
+#include "common/json_parse.h"
 
 static void on_chunk(void *context, const uint8_t *data, size_t len)
 {
@@ -25,8 +26,7 @@ static void on_response(void *context, const struct http_response *response)
     struct tezos_reply reply = {NULL, response->code, response->failure, response->body};
 
     if (reply.code == 200 && call->on_chunk == NULL)
-        reply.json =
-            json_loadb((const char *)reply.body.data, reply.body.len, JSON_DECODE_ANY, NULL);
+        reply.json = json_parse(NULL, reply.body, JSON_DECODE_ANY | JSON_DENSE);
     call->http = NULL;
     call->done(call->context, &reply);
     json_decref(reply.json);

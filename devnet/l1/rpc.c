@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/json_hex.h"
+#include "common/json_parse.h"
 #include "common/version.h"
 #include "devnet/l1/rpc_state.h"
 
@@ -192,7 +193,8 @@ static void post_injection(void *context, struct http_request *request)
 
     if (!injection_options(&submission, request)) return;
     struct error_line syntax;
-    json_t *messages = text_json_parse(request->body, JSON_DECODE_ANY, "body", &syntax);
+    json_t *messages =
+        text_json_parse(request->body, JSON_DECODE_ANY | JSON_DENSE, "body", &syntax);
     if (messages == NULL) {
         rpc_fail(request, "rollup.node.invalid_body", "%s", syntax.text);
     } else if (json_is_array(messages)) {

@@ -3,6 +3,7 @@
 #include <event2/buffer.h>
 
 #include "common/clock.h"
+#include "common/json_parse.h"
 
 #define CONNECT_MS       5000u
 #define ANSWER_MS        120000u
@@ -26,7 +27,7 @@ static enum status read_answer(const struct http_response *response,
 {
     if (response->code == 0) return error_line_set(error, ERR_IO, "%s", response->failure);
     const char *body = response->body.len > 0 ? (const char *)response->body.data : "";
-    json_t *answer = json_loadb(body, response->body.len, JSON_DISABLE_EOF_CHECK, NULL);
+    json_t *answer = json_parse(NULL, response->body, JSON_DISABLE_EOF_CHECK);
     const char *message = json_string_value(json_object_get(answer, "Message"));
     const bool is_pinned = response->code == 200 && confirms_pin(answer, root);
     const bool is_unpinned = message != NULL && strstr(message, "is not pinned") != NULL;

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/dev_clock.h"
 #include "common/http/forwarded.h"
+#include "common/json_parse.h"
 #include "common/log.h"
 #include "common/served/served.h"
 #include "common/wallet/wallet.h"
@@ -153,7 +154,7 @@ static bool pass_value(struct http_request *request, struct bytes body)
 static uint64_t preblock_of(const struct forward *forward, const struct http_response *response)
 {
     if (forward->preblock[0] != '\0') return strtoull(forward->preblock, NULL, 10);
-    json_t *json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    json_t *json = json_parse(NULL, response->body, JSON_DENSE);
     const json_int_t index = json_integer_value(json_object_get(json, "preblock"));
     json_decref(json);
     return index > 0 ? (uint64_t)index : 0;
@@ -174,7 +175,7 @@ static bool pass_octez(struct http_request *request, const struct http_response 
         served_pass_on(request, response->code, response->body);
         return true;
     }
-    json_t *errors = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    json_t *errors = json_parse(NULL, response->body, JSON_DENSE);
     const char *message = json_string_value(json_object_get(json_array_get(errors, 0), "msg"));
     http_fail_busy(request, message != NULL ? message : "the sequencer is busy",
                    (uint32_t)u64_max(response->retry_after_s, 1) * 1000);
@@ -199,7 +200,7 @@ static bool pass_on(const struct forward *forward, const struct http_response *r
         free(text);
         return true;
     }
-    json_t *json = json_loadb((const char *)body.data, body.len, 0, NULL);
+    json_t *json = json_parse(NULL, body, JSON_DENSE);
     if (json == NULL) return false;
     if (response->code == 200) {
         options->amend(options->context, json);

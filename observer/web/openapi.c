@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
+#include "common/json_parse.h"
 #include "common/served/served.h"
 #include "observer/embedded.h"
 
@@ -216,8 +217,7 @@ static bool needs_guest(const struct openapi_route *route)
 
 json_t *openapi_make(const struct openapi_route *routes, size_t count, bool is_wrapped)
 {
-    json_t *paths = json_object(),
-           *schemas = json_loads((const char *)embedded_schemas().data, 0, NULL);
+    json_t *paths = json_object(), *schemas = json_parse(NULL, embedded_schemas(), JSON_DENSE);
 
     CHECK(schemas != NULL);
     for (size_t i = 0; i < count; i++) {

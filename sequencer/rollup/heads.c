@@ -1,5 +1,7 @@
 #include "sequencer/rollup/heads.h"
 
+#include "common/json_parse.h"
+
 /* Not with strchr: a zero byte would be one, too, but only behind a value. */
 static bool is_blank(char c)
 {
@@ -16,7 +18,8 @@ static void read_values(struct rollup_heads *heads, rollup_heads_take *take, voi
         int32_t level;
         json_error_t error;
         json_t *json =
-            json_loadb(heads->text + at, heads->len - at, JSON_DISABLE_EOF_CHECK, &error);
+            json_parse(&error, (struct bytes){(const uint8_t *)heads->text + at, heads->len - at},
+                       JSON_DISABLE_EOF_CHECK);
         if (json == NULL) break;
         at += (size_t)error.position;
         if (rollup_read_level(&level, json_object_get(json, "level")) &&

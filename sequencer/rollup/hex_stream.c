@@ -3,6 +3,8 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "common/json_parse.h"
+
 static bool add_digit(struct hex_stream *stream, char digit)
 {
     stream->pair[stream->pair_len++] = digit;
@@ -36,7 +38,8 @@ bool hex_stream_add(struct hex_stream *stream, struct bytes chunk)
 
 bool hex_stream_value(struct bytes *ret_value, const struct hex_stream *stream)
 {
-    json_t *frame = json_loadb(stream->frame, stream->frame_len, JSON_DECODE_ANY, NULL);
+    json_t *frame = json_parse(
+        NULL, (struct bytes){(const uint8_t *)stream->frame, stream->frame_len}, JSON_DECODE_ANY);
     const bool is_string = json_is_string(frame), is_null = json_is_null(frame);
 
     json_decref(frame);

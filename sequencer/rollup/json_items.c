@@ -2,12 +2,16 @@
 
 #include <stdlib.h>
 
+#include "common/json_parse.h"
+
 static bool end_item(struct json_items *items, bool is_last)
 {
     if (is_last) items->stage = JSON_ITEMS_AFTER;
     if (items->len == 0) return is_last && !items->any;
-    json_t *item =
-        items->is_skipping ? NULL : json_loadb(items->text, items->len, JSON_DECODE_ANY, NULL);
+    json_t *item = items->is_skipping
+                       ? NULL
+                       : json_parse(NULL, (struct bytes){(const uint8_t *)items->text, items->len},
+                                    JSON_DECODE_ANY);
     const bool taken = items->is_skipping || (item != NULL && items->take(items->context, item));
 
     json_decref(item);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/json_parse.h"
 #include "common/log.h"
 #include "common/rollup/rollup.h"
 #include "common/tezos/tezos.h"
@@ -173,7 +174,7 @@ static void ask_next(struct rollup_protocol *watch);
 static void on_support(void *context, const struct tezos_reply *reply)
 {
     struct rollup_protocol *watch = context;
-    json_t *json = json_loadb((const char *)reply->body.data, reply->body.len, 0, NULL);
+    json_t *json = json_parse(NULL, reply->body, 0);
 
     watch->supports[watch->supports_count++] = tezos_read_support(reply->code, json);
     json_decref(json);

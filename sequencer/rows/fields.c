@@ -5,6 +5,7 @@
 
 #include "common/config/pasted.h"
 #include "common/json_hex.h"
+#include "common/json_parse.h"
 #include "common/wallet/wallet.h"
 #include "sequencer/outcomes/outcomes.h"
 
@@ -226,7 +227,7 @@ static bool refuse_field(const struct table_field *field,
 /* A new reference to the list of a key's fields; NULL if the text begins as JSON and is none. */
 static json_t *split_key(const char *text)
 {
-    if (text[0] == '[') return json_loads(text, 0, NULL);
+    if (text[0] == '[') return json_parse(NULL, text_view(text), 0);
     json_t *items = json_array();
     /* One item too many is enough to refuse the key. */
     while (json_array_size(items) <= TABLE_FIELDS_MAX) {

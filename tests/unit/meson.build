@@ -2,7 +2,7 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'file', 'latency', 'lineage', 'log', 'mailbox', 'quota', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'file', 'json_parse', 'latency', 'lineage', 'log', 'mailbox', 'quota', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/rollup': [['pressure', 'rollup_read'], [common_dep, verify_world_dep], 30],
   'common/tezos': [['tezos_constants', 'tezos_outlook'], common_dep, 30],

@@ -265,6 +265,24 @@ static void who_sends_too_much_is_told_in_the_end(void **state)
     http_server_close(server);
 }
 
+static void chunks_that_never_end_are_cut_off(void **state)
+{
+    static char chunk[65536 + 16];
+    const size_t len = (size_t)snprintf(chunk, sizeof chunk, "10000\r\n%65536s\r\n", "");
+    uint32_t sent = 0;
+
+    (void)state;
+    open_server((struct http_server_options){.silence_s = 0});
+    int fd = loopback_connect(http_server_port(server));
+    say(fd, "POST /json HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n\r\n");
+    while (sent < 1024 && send(fd, chunk, len, MSG_NOSIGNAL) == (ssize_t)len)
+        sent++;
+    assert_in_range(sent, 16, 1023); /* the sockets' buffers take some more than the server */
+    (void)close(fd);
+    assert_int_equal(ask("GET /hello HTTP/1.1\r\n" HOST "\r\n"), 200);
+    http_server_close(server);
+}
+
 static void a_page_from_elsewhere_reaches_no_loopback_port(void **state)
 {
     (void)state;
@@ -526,6 +544,7 @@ int main(void)
         cmocka_unit_test(every_request_gets_its_code),
         cmocka_unit_test(unknown_parameters_are_refused),
         cmocka_unit_test(bodies_come_whole_in_chunks_or_after_a_word),
+        cmocka_unit_test(chunks_that_never_end_are_cut_off),
         cmocka_unit_test(who_sends_too_much_is_told_in_the_end),
         cmocka_unit_test(a_page_from_elsewhere_reaches_no_loopback_port),
         cmocka_unit_test(silent_connections_keep_nobody_out),
