@@ -83,7 +83,7 @@ ROOMS = [
     ("programs", "sequencer/outcomes", "outcomes.h", "agreed shared"),
     ("programs", "sequencer/rows", "rows.h", "agreed shared rollup-kernel/host sequencer/outcomes"),
     ("programs", "sequencer/calls", "calls.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/outcomes"),
-    ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/calls"),
+    ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/rows sequencer/calls"),
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "devnet/committee", "*.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source"),
     ("programs", "sequencer", "sequencer.h settings.h kernel_flag.h scratch.h", "agreed shared clients/grpc/members rollup-kernel/host sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),

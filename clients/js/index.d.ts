@@ -264,6 +264,9 @@ export interface Table<Key = Fields, Value = Fields> {
   /** Each key of the range once, in order. Later rows can be of a later state. `waitMs` is for each page. */
   scan(options?: RangeOptions<Key> & { pageSize?: number }): AsyncGenerator<Row<Key, Value>, void, void>;
 
+  /** The pages of `scan`, at least one. Each names the `preblock` of its state, which never falls. */
+  pages(options?: RangeOptions<Key> & { pageSize?: number }): AsyncGenerator<RowPage<Key, Value>, void, void>;
+
   /** Reads every row if their number is unknown, because some have not moved yet. */
   count(options?: StateOptions): Promise<number>;
 }
@@ -288,6 +291,14 @@ export interface RangeOptions<Key = Fields> extends StateOptions {
 export interface Row<Key = Fields, Value = Fields> {
   key: Key;
   value: Value;
+}
+
+export interface RowChange {
+  table: string;
+  /** Null: the table has lost all its rows. */
+  key: Fields | null;
+  /** Null: the row is deleted. */
+  value: Fields | null;
 }
 
 export interface RowPage<Key = Fields, Value = Fields> {
@@ -454,6 +465,8 @@ export interface EventOptions {
   event?: string;
   kind?: Outcome["kind"];
   token?: string;
+  /** Each outcome has the `rows` of tables that it has changed. */
+  rows?: boolean;
   /** A cursor or a pre-block's index. The default is the present. */
   after?: string | number;
   /** Of the state or page that gave that index. Another chain is then `Refused` (409 wrong_chain). */
@@ -595,7 +608,7 @@ export function wasApplied(outcome: Outcome): boolean;
  * `debug`, so never show it as HTML. */
 export interface Outcome {
   id: string;
-  kind: "transaction" | "forced" | "deposit" | "end_block" | "timer";
+  kind: "transaction" | "forced" | "deposit" | "end_block" | "timer" | "migration";
   status: "applied" | "failed" | "refused" | "duplicate";
   cause: "none" | "application" | "trap" | "step_limit" | "stack_limit" | "fee" | "malformed" | "signature" | "expired" | "lifetime";
   reason: string | null;
@@ -616,6 +629,8 @@ export interface Outcome {
   truncated: boolean;
   /** Only of a timer that ran. `time` is in ms since 1970, and `data` is hex. */
   timer?: { id: string; time: string; data: string };
+  /** Only in a stream with `rows`. Null if the server has not recorded them. */
+  rows?: RowChange[] | null;
 }
 
 export interface State {

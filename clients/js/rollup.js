@@ -302,13 +302,14 @@ export class Rollup {
 
   /** @param {EventOptions} options */
   async events(options = {}) {
-    const { account, event, kind, token, after, history, patienceMs = Infinity, signal, onStatus } =
-      checkOptions(options, ["account", "event", "kind", "token", "after", "history", "patienceMs", "signal", "onStatus"]);
+    const { account, event, kind, token, rows, after, history, patienceMs = Infinity, signal, onStatus } =
+      checkOptions(options, ["account", "event", "kind", "token", "rows", "after", "history", "patienceMs", "signal", "onStatus"]);
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
-    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, { patienceMs: durationArgument("patienceMs", patienceMs),
-      history: historyArgument(history), signal: signalArgument(signal), onStatus: functionArgument("onStatus", onStatus) }).connect();
+    return new Stream(this.#endpoints, { account, event, kind, token, rows: rows ? true : undefined }, cursor, {
+      patienceMs: durationArgument("patienceMs", patienceMs), history: historyArgument(history), signal: signalArgument(signal),
+      onStatus: functionArgument("onStatus", onStatus) }).connect();
   }
 
   // ---- the bridge -------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // The stream of outcomes. It resumes after its last event, at whichever endpoint answers, until it is closed. If the committee was
 // replaced, it gives a gap, and then all outcomes of the new chain.
 
+import { withChanges } from "./changes.js";
 import { isFailure, isPermanent, withQuery } from "./endpoints.js";
 import { Refused, Unreachable } from "./errors.js";
 import { readOutcome } from "./outcome.js";
@@ -103,7 +104,8 @@ export class Stream {
     if (signal.aborted) throw new Unreachable("the stream is closed");
     this.#server = server;
     const history = (isIndex(cursor) && (this.#options.history ?? this.#history)) || undefined;
-    this.#events = readEvents(server, withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined, history }), signal);
+    this.#events = readEvents(server, withQuery("/v1/outcomes", { ...this.#filters, after: cursor || undefined, history }), signal,
+      Boolean(this.#filters.rows));
     const first = (await this.#events.next()).value;
     this.#history = first[3];
     return first;
@@ -152,11 +154,13 @@ export class Stream {
 }
 
 /** [name, outcome, id, history] of each event. It ends only with an error.
- * @param {import("./server.js").Server} server @param {string} path @param {AbortSignal} signal */
-async function* readEvents(server, path, signal) {
+ * @param {import("./server.js").Server} server @param {string} path @param {AbortSignal} signal @param {boolean} hasRows */
+async function* readEvents(server, path, signal, hasRows) {
+  const ask = (/** @type {string} */ part) => server.call(part, (said) => said, SILENCE_MS, undefined, signal);
   try {
     for await (const [name, data, id, history] of server.events(path, SILENCE_MS, signal)) {
-      yield [name, UPDATES.includes(name) ? readOutcome(data) : null, id, history];
+      const outcome = UPDATES.includes(name) ? readOutcome(data) : null;
+      yield [name, outcome && hasRows ? await withChanges(outcome, ask) : outcome, id, history];
     }
   } catch (error) {
     throw blame(server.url + path, error);

@@ -108,8 +108,13 @@ export class Table {
 
   /** @param {RangeOptions & { pageSize?: number }} options */
   async *scan(options = {}) {
+    for await (const { rows } of this.pages(options)) yield* rows;
+  }
+
+  /** @param {RangeOptions & { pageSize?: number }} options */
+  async *pages(options = {}) {
     const freshness = freshnessArgument(options, ["pageSize", ...RANGE_OPTIONS]);
-    for await (const { rows } of this.#source.pages(this.name, rangeQuery(options, options.pageSize ?? 100), freshness)) yield* rows;
+    yield* this.#source.pages(this.name, rangeQuery(options, options.pageSize ?? 100), freshness);
   }
 
   /** @param {StateOptions} options */

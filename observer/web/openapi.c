@@ -46,8 +46,10 @@ static const struct parameter {
     {"token", "in a deposit, a withdrawal or an event",
      "^KT1[1-9A-HJ-NP-Za-km-z]{33}:([0-9]{1,37}|ticket:[0-9a-f]{40})$", 0},
     {"event", "the name of one of its events", "^[ -~]+$", 0},
-    {"kind", "transaction, forced, deposit, end_block or timer",
-     "^(transaction|forced|deposit|end_block|timer)$", 0},
+    {"kind", "transaction, forced, deposit, end_block, timer or migration",
+     "^(transaction|forced|deposit|end_block|timer|migration)$", 0},
+    {"rows", "true: with the rows of tables that each outcome has changed", "^(true|false)$", 0},
+    {"part", "`more_rows` of an outcome, or of the part before", "^[0-9a-f]{112}$", 0},
     {"preblock:filter", "only this pre-block; not for streams", NULL, INT64_MAX},
     {"after:cursor", "a cursor, or the index of a pre-block", "^[0-9][0-9.]*$", 0},
     {"order", "asc or desc; not for streams", "^(asc|desc)$", 0},
@@ -92,8 +94,9 @@ static json_t *parameter_json(const struct parameter *parameter, bool in_path)
 
     return json_pack("{s:s%, s:s, s:b, s:s, s:o}", "name", parameter->name,
                      strcspn(parameter->name, ":"), "in", in_path ? "path" : "query", "required",
-                     in_path || strcmp(parameter->name, "path") == 0, "description",
-                     parameter->text, "schema", schema);
+                     in_path || strcmp(parameter->name, "path") == 0 ||
+                         strcmp(parameter->name, "part") == 0,
+                     "description", parameter->text, "schema", schema);
 }
 
 /* Takes the next word off `*names`; its length, 0 at the end. */

@@ -39,7 +39,7 @@ foreach language, names : {
     'dsn/call_records.py', 'dsn/call_store.py', 'dsn/connections.py', 'dsn/ed25519.py', 'dsn/payments.py', 'dsn/stop.py',
     'dsn/call_status.py', 'dsn/checksum.py', 'dsn/keys.py', 'dsn/receivers.py',
     'dsn/fields.py', 'dsn/node_reader.py', 'dsn/stored_tables.py', 'dsn/table_routes.py', 'dsn/tables.py',
-    'dsn/deposit_checks.py', 'dsn/handovers.py',
+    'dsn/changes.py', 'dsn/deposit_checks.py', 'dsn/handovers.py',
     'dsn/address.py', 'dsn/bridge.py', 'dsn/call.py', 'dsn/endpoints.py', 'dsn/items.py', 'dsn/origination.py', 'dsn/outcome.py',
     'dsn/positions.py', 'dsn/rollup.py',
     'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
@@ -48,7 +48,7 @@ foreach language, names : {
     'ed25519.js', 'ed25519_node.js',
     'call_status.js', 'keys.js', 'receivers.js',
     'fields.js', 'node_reader.js', 'stored_tables.js', 'table_routes.js', 'tables.js',
-    'deposit_checks.js', 'handovers.js',
+    'changes.js', 'deposit_checks.js', 'handovers.js',
     'address.js', 'arguments.js', 'call.js', 'endpoints.js', 'l1.js', 'origination.js', 'outcome.js', 'rollup.js', 'session.js', 'signers.js', 'stream.js',
     'items.js', 'positions.js', 'rollup_server.js', 'submission.js', 'tokens.js', 'withdrawals.js'],
 }

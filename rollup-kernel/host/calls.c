@@ -177,7 +177,11 @@ static uint32_t call_store_move(struct engine_call *call,
     if (refused != 0 && refused != DURABLE_READONLY) return code(refused);
     const int32_t target_refused = path_argument(&to, call, to_at, to_len, true);
     if (target_refused != 0) refused = target_refused;
-    return code(refused != 0 ? refused : durable_move(machine(call)->durable, from, to));
+    if (refused == 0) refused = durable_move(machine(call)->durable, from, to);
+    const struct pvm_watcher *watcher = machine(call)->watcher;
+    if (refused == 0 && watcher != NULL)
+        watcher->moved(watcher->context, machine(call)->durable, to);
+    return code(refused);
 }
 
 static uint32_t call_store_value_size(struct engine_call *call, uint32_t at, uint32_t len)
@@ -281,6 +285,10 @@ static uint32_t call_store_write(struct engine_call *call,
     if (refused != 0) return code(refused);
     if (n > DURABLE_IO_BYTES_MAX) return code(DURABLE_IO_TOO_LARGE);
     if (offset > INT32_MAX) return code(DURABLE_GENERIC);
+    const struct pvm_watcher *watcher = machine(call)->watcher;
+    if (offset == 0 && watcher != NULL &&
+        !watcher->may_write(watcher->context, machine(call)->durable, path))
+        longjmp(call->end, ENGINE_TRAPPED);
     return code(durable_write(machine(call)->durable, path, offset, (struct bytes){data, n}));
 }
 

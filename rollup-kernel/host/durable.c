@@ -103,6 +103,14 @@ struct durable *durable_snapshot(const struct durable *durable)
     return copy;
 }
 
+struct durable *durable_subtree(const struct durable *durable, struct bytes path)
+{
+    const struct node *found = find(durable, path);
+
+    return found == NULL ? durable_new()
+                         : durable_snapshot(&(struct durable){(struct node *)(uintptr_t)found});
+}
+
 /* A bit for each of - . 0-9, and of A-Z _ a-z. Comparisons would be mispredicted on hex keys. */
 static bool is_step_byte(uint8_t byte)
 {

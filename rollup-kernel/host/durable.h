@@ -59,6 +59,9 @@ void durable_close(struct durable *durable); /* NULL is fine */
 /* A tree that begins equal to this one; either may change without the other. */
 struct durable *durable_snapshot(const struct durable *durable);
 
+/* The same with the node at a valid path as its root. It is empty if there is none. */
+struct durable *durable_subtree(const struct durable *durable, struct bytes path);
+
 /* 0 or the code that the path deserves. `durable_check_writable` also refuses /readonly. */
 int32_t durable_check_path(struct bytes path);
 

@@ -384,6 +384,15 @@ enum pvm_result pvm_step(struct pvm *pvm)
     return result;
 }
 
+enum pvm_result pvm_step_watched(struct pvm *pvm, const struct pvm_watcher *watcher)
+{
+    pvm->watcher = watcher;
+    const enum pvm_result result = pvm_step(pvm);
+
+    pvm->watcher = NULL;
+    return result;
+}
+
 enum pvm_result pvm_finish(struct pvm *pvm)
 {
     enum pvm_result result;

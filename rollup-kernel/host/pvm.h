@@ -122,6 +122,17 @@ bool pvm_would_fall_back(const struct pvm *pvm);
  * so any thread may use it, and it runs no other kernel. `model` is between levels, and keeps the code for the next call. */
 struct pvm *pvm_branch(struct pvm *model, const struct durable *durable);
 
+/* Follows a run's changes to storage, on the thread that steps. The callbacks may change the tree. */
+struct pvm_watcher {
+    /* Before each store_write at offset 0. False ends the run there, as a trap. */
+    bool (*may_write)(void *context, struct durable *durable, struct bytes path);
+
+    /* After each store_move that succeeds. */
+    void (*moved)(void *context, struct durable *durable, struct bytes to);
+    void *context;
+};
+enum pvm_result pvm_step_watched(struct pvm *pvm, const struct pvm_watcher *watcher);
+
 /* Steps to the end of the level; any result but PVM_AGAIN. */
 enum pvm_result pvm_finish(struct pvm *pvm);
 

@@ -37,6 +37,7 @@ struct pvm {
     bool is_kernel_refused; /* by the last pvm_load */
 
     /* Only within pvm_step. */
+    const struct pvm_watcher *watcher; /* or NULL */
     bool needs_large_stack;
     bool cannot_start; /* the kernel has trapped before kernel_run */
 

@@ -44,7 +44,7 @@ void ahead_keep_for_replay(struct ahead *ahead)
 void ahead_announce(struct ahead *ahead)
 {
     const struct marks_point *verified = &ahead->finality.verified;
-    const struct outcomes_final final = {verified->index, verified->items, verified->digest};
+    const struct outcomes_final final = finality_of_outcomes(&ahead->finality);
 
     if (ahead_has_applied(ahead, 0))
         outcomes_settle(ahead->shared.outcomes, optimistic_index(ahead->shared.optimistic),
@@ -108,9 +108,9 @@ static void pace_stream(struct ahead *ahead)
                                            outcomes_is_full(ahead->shared.outcomes)));
 }
 
-static void before_run(void *ahead, struct durable *durable)
+static bool before_run(void *ahead, struct durable *durable)
 {
-    recording_before_run(&((struct ahead *)ahead)->recording, durable);
+    return recording_before_run(&((struct ahead *)ahead)->recording, durable);
 }
 
 static void after_run(void *ahead, struct durable *durable)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/clock.h"
+#include "sequencer/ahead/migration.h"
 
 /* Without a digest, only a block between two pre-blocks has values to compare. Finality waits so many blocks for one. */
 #define INCOMPARABLE_BLOCKS_MAX 3u
@@ -41,8 +42,39 @@ void finality_note_copy(struct finality *finality)
     finality->trusted_us = clock_now_us() + DIVERGED_US;
 }
 
+static bool has_layout(const struct finality *finality)
+{
+    const struct durable *view = optimistic_view(finality->shared->optimistic);
+
+    return !finality->shared->rollup->is_wrapped && migration_is_possible(view) &&
+           durable_has(view, durable_path(LAYOUT_PATH)) > 0;
+}
+
+/* The record of the layout counts the calls and the steps of the migration that led to it. */
+static bool awaits_migration(const struct finality *finality)
+{
+    const struct durable *view = optimistic_view(finality->shared->optimistic);
+    struct digest ours, theirs;
+
+    if (finality->shared->rollup->is_wrapped) return false;
+    durable_hash(&ours, view, durable_path(LAYOUT_PATH));
+    durable_hash(&theirs, finality->block, durable_path(LAYOUT_PATH));
+    return migration_is_running(view) || (has_layout(finality) && !digest_equal(&ours, &theirs));
+}
+
+/* A migration's outcome belongs to the handover before it, so that pre-block must wait. */
+struct outcomes_final finality_of_outcomes(const struct finality *finality)
+{
+    const struct marks_point *point = &finality->verified;
+
+    if (finality->awaits_migration)
+        return (struct outcomes_final){.index = u64_minus(point->index, 1), .items = point->items};
+    return (struct outcomes_final){point->index, point->items, point->digest};
+}
+
 static void accept_block(struct finality *finality, const struct marks_point *point)
 {
+    finality->awaits_migration = awaits_migration(finality);
     finality->verified = *point;
     finality->verified.sample = NULL;
     if (point->index >= finality->trusted_index) finality->divergence[0] = '\0';
@@ -137,6 +169,7 @@ static void on_hash(void *context, const json_t *json, const char *failure)
         failure != NULL || !rollup_read_hash(finality->hash, json))
         return;
     struct durable *paths = marks_paths(finality->shared->rollup->prefix);
+    if (has_layout(finality)) durable_set(paths, durable_path(LAYOUT_PATH), text_view(""));
     finality->read = shared_start_copy(finality->shared, on_block, finality, finality->hash, paths);
     durable_close(paths);
 }
@@ -151,7 +184,7 @@ void finality_take_head(struct finality *finality)
     if (finality->shared->optimistic == NULL || finality->is_asking || finality->read != NULL ||
         finality->block != NULL)
         return;
-    if (verified->check >= MARKS_CHECK_SAMPLE &&
+    if (verified->check >= MARKS_CHECK_SAMPLE && !finality->awaits_migration &&
         verified->index == finality->shared->rollup->state.finalized &&
         verified->items == optimistic_log_done(finality->shared->optimistic).items)
         return;

@@ -21,6 +21,7 @@ struct finality {
     struct marks_point sampled;
     uint32_t incomparable; /* blocks in a row */
     struct marks_point verified;
+    bool awaits_migration; /* the mark does not cover one that follows its pre-block */
     uint64_t divergences;
 
     /* Why the sequencer is not ready, until that pre-block is verified or until that time. */
@@ -40,6 +41,9 @@ void finality_close(struct finality *finality);
 
 void finality_take_head(struct finality *finality); /* can call on_diverged */
 void finality_wake(struct finality *finality);      /* the machine has advanced */
+
+/* How far outcomes are final, if `verified` has a check. */
+struct outcomes_final finality_of_outcomes(const struct finality *finality);
 
 /* Makes the sequencer unready; and begins the wait after which it is ready again. */
 void finality_note_divergence(struct finality *finality, const char *reason);

@@ -23,5 +23,6 @@ sequencer_ahead_sources = files(
   'state_store.c',
   'stepper.c',
   'takeover.c',
+  'tracing.c',
   'verified.c',
 )

@@ -306,12 +306,12 @@ static void wake(void *optimistic)
     event_add(((struct optimistic *)optimistic)->step, &at_once);
 }
 
-static void prepare_runs(void *context, struct durable *state)
+static bool prepare_runs(void *context, struct durable *state)
 {
     const struct optimistic_options *options = &((struct optimistic *)context)->options;
 
-    if (!options->is_wrapped && options->before_run != NULL)
-        options->before_run(options->context, state);
+    return !options->is_wrapped && options->before_run != NULL &&
+           options->before_run(options->context, state);
 }
 
 static void on_ran(void *context, enum pvm_result result, const struct durable *before)

@@ -57,8 +57,9 @@ struct optimistic_options {
     void (*on_failed)(void *context, const char *reason);
 
     /* Optional. Before and after a series of runs of one kernel that is not wrapped, with its storage; and when the view may be
-     * new. A rewind or the close can leave out `after_run`, and then those runs have no effect. */
-    void (*before_run)(void *context, struct durable *durable);
+     * new. A rewind or the close can leave out `after_run`, and then those runs have no effect. `before_run` returns
+     * what reports_ask did. */
+    bool (*before_run)(void *context, struct durable *durable);
     void (*after_run)(void *context, struct durable *durable);
     void (*on_view)(void *context);
     void *context;

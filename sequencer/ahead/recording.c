@@ -100,13 +100,14 @@ void recording_start(struct recording *recording, enum recording_origin origin)
     start_history(recording);
 }
 
-void recording_before_run(struct recording *recording, struct durable *durable)
+bool recording_before_run(struct recording *recording, struct durable *durable)
 {
     recording->is_asked = may_ask(recording) && reports_ask(durable);
     if (recording->is_asked) optimistic_offer_calls(recording->shared->optimistic, durable);
     recording->kernel = verified_kernel_of(durable);
     recording->index_before = reports_index(durable);
     recording->timers_before = reports_timers(durable);
+    return recording->is_asked;
 }
 
 struct run {
@@ -151,14 +152,15 @@ static void log_fault(struct recording *recording, const struct outcome *outcome
         log_info("application: further faults of this minute are only in their outcomes");
 }
 
-static void add_outcome(void *context, const struct outcome *outcome, bool is_forced)
+static void add_outcome(void *context, const struct outcome_report *report)
 {
     const struct run *run = context;
+    const struct outcome *outcome = &report->outcome;
     struct recording *recording = run->recording;
 
     if (takes_calls(recording)) add_call(run, outcome);
     log_fault(recording, outcome);
-    outcomes_add(recording->shared->outcomes, outcome, is_forced);
+    outcomes_add(recording->shared->outcomes, report);
 }
 
 void recording_after_run(struct recording *recording, struct durable *durable)

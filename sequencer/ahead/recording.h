@@ -37,7 +37,7 @@ void recording_close(struct recording *recording);
 
 /* For a new machine, and around each of its runs. */
 void recording_start(struct recording *recording, enum recording_origin origin);
-void recording_before_run(struct recording *recording, struct durable *durable);
+bool recording_before_run(struct recording *recording, struct durable *durable);
 void recording_after_run(struct recording *recording, struct durable *durable);
 
 #endif

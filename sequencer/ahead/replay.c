@@ -88,7 +88,7 @@ static void note_interruption(struct replay *replay, const char *reason, bool is
 
 /* ---- the second machine ---------------------------------------------------------------------- */
 
-static void before_run(void *context, struct durable *durable)
+static bool before_run(void *context, struct durable *durable)
 {
     struct replay *replay = context;
 
@@ -96,6 +96,7 @@ static void before_run(void *context, struct durable *durable)
     if (replay->is_asked) optimistic_offer_calls(replay->machine, durable);
     replay->index_before = reports_index(durable);
     replay->timers_before = reports_timers(durable);
+    return replay->is_asked;
 }
 
 struct run {
@@ -103,14 +104,14 @@ struct run {
     const struct durable *state;
 };
 
-static void add_outcome(void *context, const struct outcome *outcome, bool is_forced)
+static void add_outcome(void *context, const struct outcome_report *report)
 {
     const struct run *run = context;
     const struct replay *replay = run->replay;
 
-    call_tracker_add_replayed(replay->shared->tracker, outcome, optimistic_current(replay->machine),
-                              run->state);
-    outcomes_add(replay->shared->outcomes, outcome, is_forced);
+    call_tracker_add_replayed(replay->shared->tracker, &report->outcome,
+                              optimistic_current(replay->machine), run->state);
+    outcomes_add(replay->shared->outcomes, report);
 }
 
 static void after_run(void *context, struct durable *durable)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/format/governance.h"
+#include "sequencer/ahead/tracing.h"
 
 /* The kernel's copies of /state, which a run that traps leaves behind. */
 static const char *const copies[] = {"/stage/outcomes", "/undo/outcomes"};
@@ -101,19 +102,57 @@ static bool is_forced(const struct durable *durable, uint64_t item)
     return false;
 }
 
+/* The next value of tracing.h. */
+struct traced {
+    uint64_t number;
+    uint64_t records; /* UINT64_MAX: there is none */
+    struct outcome_report report;
+};
+
+static struct traced read_traced(const struct durable *durable, uint64_t number)
+{
+    struct traced traced = {
+        number, UINT64_MAX, {.outcome = {.kind = OUTCOME_END_BLOCK, .entries = text_view("")}}};
+    struct bytes value;
+
+    if (!read_numbered(&value, durable, TRACING_PATH, number)) return traced;
+    struct reader reader = reader_make(value.data, value.len);
+    traced.report.origin = reader_u8(&reader);
+    traced.records = reader_u64(&reader);
+    traced.report.outcome.preblock = reader_u64(&reader);
+    traced.report.outcome.position = reader_u32(&reader);
+    traced.report.changes = (struct bytes){reader.next, reader.left};
+    return traced;
+}
+
+static uint32_t give_reports(const struct durable *durable, reports_take *take, void *context)
+{
+    struct traced traced = read_traced(durable, 0);
+    uint32_t malformed = 0;
+    struct bytes record;
+
+    for (uint64_t given = 0;; given++) {
+        struct outcome_report report = {0};
+
+        for (; traced.records <= given; traced = read_traced(durable, traced.number + 1))
+            if (traced.report.origin != OUTCOME_ORDERED) take(context, &traced.report);
+        if (!read_numbered(&record, durable, OUTCOME_RECORDS_PATH, given)) return malformed;
+        if (!outcome_decode(&report.outcome, record)) {
+            malformed++;
+            continue;
+        }
+        if (report.outcome.item > 0 && is_forced(durable, report.outcome.item))
+            report.origin = OUTCOME_FORCED_BY_L1;
+        if (traced.records == given + 1 && traced.report.origin == OUTCOME_ORDERED)
+            report.changes = traced.report.changes;
+        take(context, &report);
+    }
+}
+
 uint32_t reports_drain(struct durable *durable, reports_take *take, void *context)
 {
-    struct outcome outcome;
-    struct bytes record;
-    uint32_t malformed = 0;
+    const uint32_t malformed = take == NULL ? 0 : give_reports(durable, take, context);
 
-    for (uint64_t i = 0; take != NULL && read_numbered(&record, durable, OUTCOME_RECORDS_PATH, i);
-         i++) {
-        if (outcome_decode(&outcome, record))
-            take(context, &outcome, outcome.item > 0 && is_forced(durable, outcome.item));
-        else
-            malformed++;
-    }
     durable_delete(durable, durable_path(OUTCOME_REQUEST_PATH));
     durable_delete(durable, durable_path(OUTCOME_RECORDS_PATH));
     for (size_t i = 0; i < sizeof copies / sizeof copies[0]; i++)

@@ -4,6 +4,7 @@
 
 #include "common/wallet/wallet.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/outcomes/outcomes.h"
 
 /* Before a run. False, and no change, if the kernel uses the request's path for something else. */
 bool reports_ask(struct durable *durable);
@@ -20,8 +21,9 @@ uint64_t reports_index(const struct durable *durable);
 /* Of a kernel that reports outcomes. Zeros if no timer was ever set. */
 struct timers_summary reports_timers(const struct durable *durable);
 
-/* Gives the run's records in order, and removes them and the request. `take` NULL drops them. Returns how many did not decode. */
-typedef void reports_take(void *context, const struct outcome *outcome, bool is_forced);
+/* Gives the run's records in order, with the changes that tracing.h has found, and removes them and the request. `take` NULL drops
+ * them. Returns how many did not decode. */
+typedef void reports_take(void *context, const struct outcome_report *report);
 uint32_t reports_drain(struct durable *durable, reports_take *take, void *context);
 
 struct report_query {

@@ -3,6 +3,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "sequencer/ahead/tracing.h"
+
 struct stepping {
     struct job job;
     struct stepper *stepper;
@@ -12,6 +14,7 @@ struct stepping {
 
     /* The thread's. */
     struct pvm *pvm;
+    bool is_traced;
     enum pvm_result result;
 };
 
@@ -20,7 +23,7 @@ static void run(void *context)
     struct stepping *job = context;
 
     while (job->result == PVM_AGAIN && pvm_is_loaded(job->pvm) && !atomic_load(&job->is_abandoned))
-        job->result = pvm_step(job->pvm);
+        job->result = job->is_traced ? tracing_step(job->pvm) : pvm_step(job->pvm);
 }
 
 static void set_value(void *state, struct bytes path, struct bytes value)
@@ -69,7 +72,7 @@ void stepper_start(struct stepper *stepper)
                              .pvm = stepper->pvm,
                              .result = PVM_AGAIN};
     stepper->job = job;
-    stepper->prepare(stepper->context, pvm_durable(stepper->pvm));
+    job->is_traced = stepper->prepare(stepper->context, pvm_durable(stepper->pvm));
     runner_add(stepper->runner, &job->job);
 }
 

@@ -10,9 +10,9 @@
 struct stepper {
     struct runner *runner;
 
-    /* Both from the loop. What `prepare` writes is not in stepper_state before `done`. `before` is valid during the call, which may
-     * close the stepper. */
-    void (*prepare)(void *context, struct durable *state);
+    /* Both from the loop. What `prepare` writes is not in stepper_state before `done`. It returns true if it has asked for
+     * outcomes, whose rows the runs then trace (tracing.h). `before` is valid during the call, which may close the stepper. */
+    bool (*prepare)(void *context, struct durable *state);
     void (*done)(void *context, enum pvm_result result, const struct durable *before);
     void *context;
 

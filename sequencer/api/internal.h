@@ -164,6 +164,7 @@ void api_post_call_status(void *context, struct http_request *request);
 
 /* outcome_routes.c */
 void api_get_outcome(void *context, struct http_request *request);
+void api_get_outcome_rows(void *context, struct http_request *request);
 void api_get_outcomes(void *context, struct http_request *request);
 
 #endif

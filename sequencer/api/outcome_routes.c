@@ -7,6 +7,9 @@
 #define LIST_DEFAULT 100u
 #define LIST_MAX     1000u
 
+/* A page ends once it has so many changed rows and declarations of tables. */
+#define LIST_ROWS_MAX 1000u
+
 /* For a cursor from a sequencer that is slightly ahead of this one. */
 #define CURSOR_WAIT_MS 2000u
 
@@ -28,13 +31,15 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
     const char *reason;
     struct outcome_row row;
     struct outcome_id id;
-    int wants_final = -1;
+    int wants_final = -1, has_rows = 0;
 
     if (!outcome_id_parse(&id, strrchr(request->path, '/') + 1)) {
         http_fail(request, 400, "bad_request", "id: expected " OUTCOME_ID_FORMS);
         return true;
     }
-    if (!request_choice(&wants_final, request, "wait", "optimistic", "final")) return true;
+    if (!request_choice(&wants_final, request, "wait", "optimistic", "final") ||
+        !request_choice(&has_rows, request, "rows", "false", "true"))
+        return true;
     const bool may_wait = wants_final >= 0 && !is_last;
     if (may_wait && ahead_state(api->ahead, &reason) == NULL) return false;
     if (!request_outcomes(api, request)) return true;
@@ -56,9 +61,9 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
         http_reply_json(request, 503,
                         json_pack("{s:s, s:s, s:o}", "code", "behind", "message",
                                   "the outcome is not final yet", "outcome",
-                                  outcome_json(&row, &view)));
+                                  rows_outcome_json(&row, &view, has_rows)));
     else if (is_found)
-        http_reply_json(request, 200, outcome_json(&row, &view));
+        http_reply_json(request, 200, rows_outcome_json(&row, &view, has_rows));
     else
         http_fail(request, 404, "not_found",
                   "this sequencer has no such outcome, from pre-block %" PRIu64 " on",
@@ -69,6 +74,23 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
 void api_get_outcome(void *context, struct http_request *request)
 {
     request_wait(context, request, answer_outcome);
+}
+
+void api_get_outcome_rows(void *context, struct http_request *request)
+{
+    const struct http_api *api = context;
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    const char *name = http_query(request, "part");
+    json_t *part;
+
+    if (!request_outcomes(api, request)) return;
+    const enum status status = rows_part_json(&part, &view, name != NULL ? name : "");
+    if (status == OK)
+        http_reply_json(request, 200, part);
+    else if (status == ERR_MALFORMED)
+        http_fail(request, 400, "bad_request", "part: expected the more_rows of an outcome");
+    else
+        http_fail(request, 404, "not_found", "this sequencer has no outcome with those rows");
 }
 
 /* ---- lists and streams ----------------------------------------------------------------------- */
@@ -83,7 +105,12 @@ static bool read_filter(struct outcome_filter *filter, struct http_request *requ
     const char *problem = NULL;
     struct dsn_address address;
     struct dsn_token token;
+    int has_rows = 0;
 
+    if (!request_choice(&has_rows, request, "rows", "false", "true")) return false;
+    filter->has_rows = has_rows;
+    filter->is_migration = kind != NULL && strcmp(kind, "migration") == 0;
+    if (filter->is_migration) kind = outcome_kind_name(OUTCOME_END_BLOCK);
     if (account != NULL && wallet_address_parse(&address, text_view(account)))
         filter->tags[filter->count++] =
             tag_make(TAG_ACCOUNT, (struct bytes){address.bytes, sizeof address.bytes});
@@ -101,7 +128,7 @@ static bool read_filter(struct outcome_filter *filter, struct http_request *requ
            strcmp(kind, outcome_kind_name(filter->kind)) != 0)
         filter->kind++;
     if (filter->kind == OUTCOME_KINDS)
-        problem = "kind: expected transaction, forced, deposit, end_block or timer";
+        problem = "kind: expected transaction, forced, deposit, end_block, timer or migration";
     if (problem != NULL) http_fail(request, 400, "bad_request", "%s", problem);
     return problem == NULL;
 }
@@ -151,15 +178,20 @@ struct page {
     json_t *outcomes;
     uint64_t limit;
     const struct outcomes_view *view;
+    bool has_rows;
+    size_t rows;
 };
 
 static bool add_to_page(void *context, const struct outcome_row *row, enum outcome_news news)
 {
     struct page *page = context;
+    json_t *outcome = rows_outcome_json(row, page->view, page->has_rows);
 
     (void)news;
-    json_array_append_new(page->outcomes, outcome_json(row, page->view));
-    return json_array_size(page->outcomes) < page->limit;
+    page->rows += json_array_size(json_object_get(outcome, "rows")) +
+                  json_array_size(json_object_get(outcome, "tables"));
+    json_array_append_new(page->outcomes, outcome);
+    return json_array_size(page->outcomes) < page->limit && page->rows < LIST_ROWS_MAX;
 }
 
 static void reply_list(const struct http_api *api,
@@ -168,7 +200,7 @@ static void reply_list(const struct http_api *api,
                        bool is_descending)
 {
     const struct outcomes_view view = ahead_outcomes(api->ahead);
-    struct page page = {.limit = LIST_DEFAULT, .view = &view};
+    struct page page = {.limit = LIST_DEFAULT, .view = &view, .has_rows = reader->filter.has_rows};
     struct outcome_cursor *cursor = &reader->cursor;
     struct place after = {0}, until = place_last(UINT64_MAX);
     char text[CURSOR_TEXT_MAX];
@@ -191,6 +223,9 @@ static void reply_list(const struct http_api *api,
                                         : outcomes_list(reader, &view, until);
     cursor_text(text, api->sequencer, cursor);
     json_t *answer = outcome_head_json(api->ahead);
+    json_object_set_new(answer, "complete_from",
+                        json_integer((json_int_t)u64_max(outcome_header_complete_from(view.header),
+                                                         outcomes_complete_from(reader, &view))));
     json_object_set_new(answer, "outcomes", page.outcomes);
     json_object_set_new(answer, "cursor", json_string(text));
     json_object_set_new(answer, "more", json_boolean(has_more));
@@ -213,6 +248,9 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
         return true;
     reader.cursor = is_stream ? outcomes_cursor_now(&view)
                               : outcomes_cursor_after(&view, is_descending ? UINT64_MAX : 0);
+    if (is_stream && reader.filter.has_rows &&
+        reader.cursor.final.preblock + 1 < view.header->rows_from)
+        reader.cursor = outcomes_cursor_after(&view, view.header->rows_from - 1);
     if (after == NULL || after[0] == '\0') after = http_query(request, "after");
     struct outcome_cursor given;
     const enum cursor_origin origin =

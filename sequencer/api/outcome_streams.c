@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "sequencer/api/cursors.h"
+#include "sequencer/rows/rows.h"
 
 #define HEAD_SECONDS 5
 #define STALL_MS     30000u /* for a client that takes nothing */
@@ -68,13 +69,15 @@ static bool add_outcome(void *context, const struct outcome_row *row, enum outco
     struct stream *stream = context;
     const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
 
-    add_event(stream, names[news], outcome_json(row, &view));
+    add_event(stream, names[news], rows_outcome_json(row, &view, stream->reader.filter.has_rows));
     return sse_backlog(stream->sse) < TURN_BYTES;
 }
 
 static void add_gap(struct stream *stream)
 {
-    stream->gap_told = ahead_outcomes(stream->streams->ahead).header->complete_from;
+    const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
+
+    stream->gap_told = outcomes_complete_from(&stream->reader, &view);
     add_event(stream, "gap", json_pack("{s:I}", "complete_from", (json_int_t)stream->gap_told));
 }
 
@@ -83,7 +86,8 @@ static bool add_events(struct stream *stream)
 {
     const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
 
-    if (stream->gap_told != view.header->complete_from && outcomes_has_gap(&stream->reader, &view))
+    if (stream->gap_told != outcomes_complete_from(&stream->reader, &view) &&
+        outcomes_has_gap(&stream->reader, &view))
         add_gap(stream);
     return outcomes_follow(&stream->reader, &view);
 }

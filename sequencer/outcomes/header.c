@@ -28,7 +28,16 @@ void outcome_header_encode(uint8_t ret_bytes[OUTCOME_HEADER_BYTES],
         place_encode(&writer, header->verified[i].after);
         place_encode(&writer, header->verified[i].until);
     }
+    writer_u64(&writer, header->rows_from);
     CHECK(!writer.failed && writer.len == OUTCOME_HEADER_BYTES);
+}
+
+static uint64_t first_unstored(const struct outcome_header *header)
+{
+    const uint64_t last = u64_max(header->through, place_preblock(header->last));
+
+    /* Items that L1 forced before the first pre-block belong to 0. */
+    return last == 0 && header->rows == 0 ? 0 : u64_max(last, 1) + 1;
 }
 
 enum status outcome_header_decode(struct outcome_header *ret_header,
@@ -63,6 +72,7 @@ enum status outcome_header_decode(struct outcome_header *ret_header,
             header.verified[i].until = place_decode(&reader);
         }
     }
+    header.rows_from = *ret_version > 2 ? reader_u64(&reader) : first_unstored(&header);
     if (!reader_done(&reader)) return ERR_CORRUPT;
     *ret_header = header;
     return OK;

@@ -2,18 +2,19 @@
  *
  *   "DSNOUTCM" | version u32 | the fields of struct outcome_header
  *
- * Places are as in place.h, and other integers are little-endian. Version 1 ends after `bytes`. */
+ * Places are as in place.h, and other integers are little-endian. Version 1 ends after `bytes`, and version 2
+ * before `rows_from`. */
 #ifndef SEQUENCER_OUTCOMES_HEADER_H
 #define SEQUENCER_OUTCOMES_HEADER_H
 
 #include "sequencer/outcomes/place.h"
 
-#define OUTCOME_STORE_VERSION 2u
+#define OUTCOME_STORE_VERSION 3u
 
 #define OUTCOME_RANGES_MAX    4u
 
 #define OUTCOME_HEADER_BYTES \
-    (8 + 4 + 2 * sizeof(struct digest) + 9 * 8 + (2 + 2 * OUTCOME_RANGES_MAX) * PLACE_BYTES + 1)
+    (8 + 4 + 2 * sizeof(struct digest) + 10 * 8 + (2 + 2 * OUTCOME_RANGES_MAX) * PLACE_BYTES + 1)
 
 struct outcome_range {
     struct place after;
@@ -39,6 +40,8 @@ struct outcome_header {
 
     /* What became final after a gap, newest first. Each copy of the state that extends the gap begins another range. */
     struct outcome_range verified[OUTCOME_RANGES_MAX];
+
+    uint64_t rows_from; /* outcomes before this pre-block were stored without their changes */
 };
 
 void outcome_header_encode(uint8_t ret_bytes[OUTCOME_HEADER_BYTES],

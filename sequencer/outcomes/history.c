@@ -381,30 +381,36 @@ static bool is_same(const struct outcome_row *a, const struct outcome_row *b)
 
     return place_compare(a->place, b->place) == 0 && x->status == y->status &&
            x->cause == y->cause && x->fee == y->fee && x->steps == y->steps &&
-           digest_equal(&x->hash, &y->hash) && x->entries.len == y->entries.len &&
+           outcome_changes_equal(&a->changes, &b->changes) && digest_equal(&x->hash, &y->hash) &&
+           x->entries.len == y->entries.len &&
            (x->entries.len == 0 || memcmp(x->entries.data, y->entries.data, x->entries.len) == 0);
 }
 
 /* `old` is the stored row of the same transaction, item or end; or NULL. */
 static void put_row(struct outcomes *outcomes,
                     struct outcome_row row,
+                    struct bytes changes,
                     const struct outcome_row *old)
 {
     /* L1 has confirmed a final row, so a run that differs from it is wrong. */
     if (old != NULL && outcome_header_is_final(&outcomes->header, old->place)) return;
     if (outcomes->is_replay_run && place_compare(row.place, outcomes->gap_end) > 0) return;
     row.added = row.revised = outcomes->header.forcings;
+    row.changes = outcome_changes_of(&changes);
     if (old != NULL) {
         if (is_same(&row, old)) return;
         tags_of_subjects(&outcomes->earlier, &old->outcome);
         tags_merge(&outcomes->earlier, old->earlier);
         row.earlier = tags_view(&outcomes->earlier);
         row.added = old->added;
+        row.is_silent = old->is_silent && outcome_is_blank(&row.outcome);
         outcome_store_remove(outcomes->store, &outcomes->header, old);
         outcomes->changed++;
     }
-    if (place_compare(row.place, outcomes->header.floor) > 0)
-        outcome_store_put(outcomes->store, &outcomes->header, &row);
+    if (place_compare(row.place, outcomes->header.floor) <= 0) return;
+    outcome_store_put(outcomes->store, &outcomes->header, &row);
+    for (uint32_t number = 1; changes.len > 0; number++)
+        outcome_store_put_part(outcomes->store, row.place, number, changes_next_part(&changes));
 }
 
 /* A forced item can leave a pre-block fewer timers than it had. Readers see each of the others change to `refused`. */
@@ -421,7 +427,8 @@ static void pass_timers(struct outcomes *outcomes, uint64_t preblock)
                                       .preblock = preblock,
                                       .position = old.outcome.position,
                                       .entries = text_view("")};
-        put_row(outcomes, (struct outcome_row){.place = place, .outcome = empty}, &old);
+        put_row(outcomes, (struct outcome_row){.place = place, .outcome = empty}, text_view(""),
+                &old);
     }
 }
 
@@ -440,23 +447,30 @@ static void pass_ends(struct outcomes *outcomes, uint64_t index)
                                       .preblock = preblock,
                                       .position = old.outcome.position,
                                       .entries = text_view("")};
-        put_row(outcomes, (struct outcome_row){.place = old.place, .outcome = empty}, &old);
+        put_row(outcomes, (struct outcome_row){.place = old.place, .outcome = empty}, text_view(""),
+                &old);
     }
     outcomes->ended = u64_max(outcomes->ended, index);
 }
 
-void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool is_forced)
+void outcomes_add(struct outcomes *outcomes, const struct outcome_report *report)
 {
-    const struct outcome_row row = {.place = place_of(outcome, is_forced), .outcome = *outcome};
+    const struct outcome *outcome = &report->outcome;
+    const bool is_migration = report->origin == OUTCOME_MIGRATION;
+    const struct outcome_row row = {
+        .place = is_migration ? place_migration(outcome->preblock)
+                              : place_of(outcome, report->origin == OUTCOME_FORCED_BY_L1),
+        .is_silent = is_migration || report->origin == OUTCOME_SILENT_END,
+        .outcome = *outcome};
     struct outcome_row old;
     bool has_old;
 
     /* Index 0 stands for the last pre-block of a replaced committee, which has no place in this chain. */
     if (ignores_run(outcomes) || outcome->preblock == 0) return;
-    pass_ends(outcomes, outcome->preblock - 1);
+    pass_ends(outcomes, outcome->preblock - !is_migration);
     if (outcome->kind == OUTCOME_TIMER)
         outcomes->next_timer = place_timer(outcome->preblock, outcome->position + 1);
-    if (outcome->kind == OUTCOME_END_BLOCK) {
+    if (outcome->kind == OUTCOME_END_BLOCK && !is_migration) {
         pass_timers(outcomes, outcome->preblock);
         outcomes->ended = outcome->preblock;
     }
@@ -467,7 +481,7 @@ void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool
         has_old = place_compare(row.place, outcomes->header.last) <= 0 &&
                   outcome_store_get(&old, outcomes->store, row.place);
     }
-    put_row(outcomes, row, has_old ? &old : NULL);
+    put_row(outcomes, row, report->changes, has_old ? &old : NULL);
 }
 
 void outcomes_end_run(struct outcomes *outcomes, uint64_t index)

@@ -54,11 +54,26 @@ void outcomes_end_replay(struct outcomes *outcomes, bool is_verified);
 /* The stored outcomes belong to an earlier rollup of the same name. The next start sets them aside. */
 void outcomes_disown(struct outcomes *outcomes);
 
+enum outcome_origin {
+    OUTCOME_ORDERED,
+    OUTCOME_FORCED_BY_L1, /* L1 chose the item's place, and not the committee */
+
+    /* The kernel has no record for these. Theirs is a blank end of their pre-block. */
+    OUTCOME_SILENT_END,
+    OUTCOME_MIGRATION,
+};
+
+struct outcome_report {
+    struct outcome outcome;
+    enum outcome_origin origin;
+    struct bytes changes; /* changes.h */
+};
+
 /* One run of the kernel: its records in order, and then the last pre-block that is applied whole. A run of the replay has every
  * forcing within the gap. */
 void outcomes_begin_run(struct outcomes *outcomes, uint64_t forcings, uint64_t index);
 void outcomes_begin_replay_run(struct outcomes *outcomes, uint64_t index);
-void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool is_forced);
+void outcomes_add(struct outcomes *outcomes, const struct outcome_report *report);
 void outcomes_end_run(struct outcomes *outcomes, uint64_t index);
 
 /* Right after the beginning of a run: the kernel's summary before it, which counts the timers that earlier runs have reported. */

@@ -210,8 +210,14 @@ static json_t *make_json(const struct outcome *outcome,
 
 json_t *outcome_json(const struct outcome_row *row, const struct outcomes_view *view)
 {
-    return make_json(&row->outcome, place_preblock(row->place),
-                     row->place.position != PLACE_BETWEEN, outcomes_is_final(view, row->place));
+    json_t *json =
+        make_json(&row->outcome, place_preblock(row->place), row->place.position != PLACE_BETWEEN,
+                  outcomes_is_final(view, row->place));
+
+    if (!place_is_migration(row->place)) return json;
+    json_object_set_new(json, "id", json_sprintf("migration-%" PRIu64, row->place.preblock));
+    json_object_set_new(json, "kind", json_string("migration"));
+    return json;
 }
 
 json_t *outcome_query_json(const struct outcome *outcome, uint64_t preblock)

@@ -32,6 +32,16 @@ struct place place_before(uint64_t preblock)
     return preblock == 0 ? (struct place){0} : place_last(preblock - 1);
 }
 
+struct place place_migration(uint64_t preblock)
+{
+    return (struct place){preblock, PLACE_BETWEEN, 0};
+}
+
+bool place_is_migration(struct place place)
+{
+    return place.position == PLACE_BETWEEN && place.item == 0;
+}
+
 struct place place_timer(uint64_t preblock, uint32_t position)
 {
     return (struct place){u64_minus(preblock, 1), PLACE_BETWEEN, PLACE_TIMERS + position};

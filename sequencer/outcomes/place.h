@@ -33,6 +33,10 @@ struct place place_last(uint64_t preblock);
 /* A place that follows all of earlier pre-blocks, and precedes all of this one. */
 struct place place_before(uint64_t preblock);
 
+/* Of the migration that follows a handover. It precedes the items that L1 forces there. */
+struct place place_migration(uint64_t preblock);
+bool place_is_migration(struct place place);
+
 struct place place_timer(uint64_t preblock, uint32_t position);
 
 /* The pre-block that a place belongs to. */

@@ -7,7 +7,8 @@ bool outcomes_find(struct outcome_row *ret_row,
 {
     after = place_max(after, view->header->floor);
     if (id->type == OUTCOME_ID_END)
-        return outcome_store_get(ret_row, view->store, place_end(id->number));
+        return outcome_store_get(ret_row, view->store, place_end(id->number)) &&
+               !ret_row->is_silent;
     if (id->type == OUTCOME_ID_TIMER)
         return outcome_store_get(ret_row, view->store, place_timer(id->number, id->position));
     if (id->type != OUTCOME_ID_HASH) {
@@ -48,9 +49,16 @@ struct outcome_cursor outcomes_cursor_now(const struct outcomes_view *view)
     return cursor;
 }
 
+uint64_t outcomes_complete_from(const struct outcome_reader *reader,
+                                const struct outcomes_view *view)
+{
+    return u64_max(view->header->complete_from,
+                   reader->filter.has_rows ? view->header->rows_from : 0);
+}
+
 bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view)
 {
-    const uint64_t last_incomplete = u64_minus(view->header->complete_from, 1);
+    const uint64_t last_incomplete = u64_minus(outcomes_complete_from(reader, view), 1);
 
     return place_compare(reader->cursor.final, view->header->floor) < 0 ||
            reader->cursor.final.preblock < last_incomplete;
@@ -72,6 +80,8 @@ static bool matches(const struct outcome_filter *filter,
     static struct tags tags; /* large */
 
     if (filter->has_kind && row->outcome.kind != filter->kind) return false;
+    if (filter->has_kind && place_is_migration(row->place) != filter->is_migration) return false;
+    if (row->is_silent && !filter->has_rows) return false;
     if (filter->count > 0) tags_of_subjects(&tags, &row->outcome);
     for (uint32_t i = 0; i < filter->count; i++)
         if (!tags_have(tags_view(&tags), &filter->tags[i]) &&
@@ -88,7 +98,7 @@ static bool offer(struct pass *pass,
 {
     struct outcome_reader *reader = pass->reader;
 
-    pass->bytes += OUTCOME_HEAD_BYTES + row->outcome.entries.len;
+    pass->bytes += OUTCOME_HEAD_BYTES + row->outcome.entries.len + row->changes.first.len;
     if (is_wanted && !reader->take(reader->context, row, news)) return false;
     return ++pass->rows < OUTCOMES_ROWS_MAX && pass->bytes < OUTCOMES_BYTES_MAX;
 }
@@ -112,6 +122,13 @@ static bool is_final(const struct pass *pass, const struct outcome_row *row)
     return place_compare(row->place, outcome_header_final(pass->view->header)) <= 0;
 }
 
+/* It only tells that an optimistic outcome is gone, and a sequencer that never had that one has no such row. */
+static bool is_void(const struct pass *pass, const struct outcome_row *row)
+{
+    return outcome_is_blank(&row->outcome) && is_final(pass, row) &&
+           (row->changes.parts == 0 || !pass->reader->filter.has_rows);
+}
+
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 /* A list gives each outcome once. So its `final` stops at the first one that was not final. */
@@ -128,7 +145,7 @@ static void advance_list(struct pass *pass, struct place place)
 
 static bool offer_listed(struct pass *pass, const struct outcome_row *row)
 {
-    return offer(pass, row, matches(&pass->reader->filter, row, false),
+    return offer(pass, row, !is_void(pass, row) && matches(&pass->reader->filter, row, false),
                  is_final(pass, row) ? OUTCOME_NEWS_FINAL : OUTCOME_NEWS_OPTIMISTIC);
 }
 
@@ -193,10 +210,12 @@ static bool visit_changed(void *context, const struct outcome_row *row)
 static bool visit_final(void *context, const struct outcome_row *row)
 {
     struct outcome_reader *reader = ((struct pass *)context)->reader;
+    const bool is_news =
+        !is_void(context, row) || place_compare(row->place, reader->cursor.seen) <= 0;
 
     reader->cursor.final = row->place;
     reader->cursor.seen = place_max(reader->cursor.seen, row->place);
-    return offer(context, row, matches(&reader->filter, row, true), OUTCOME_NEWS_FINAL);
+    return offer(context, row, is_news && matches(&reader->filter, row, true), OUTCOME_NEWS_FINAL);
 }
 
 static bool visit_optimistic(void *context, const struct outcome_row *row)

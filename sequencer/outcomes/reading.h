@@ -24,6 +24,8 @@ struct outcome_filter {
     struct tag tags[3]; /* of an account, a token and an event; the more selective one first */
     bool has_kind;
     enum outcome_kind kind;
+    bool is_migration; /* with the kind OUTCOME_END_BLOCK */
+    bool has_rows;     /* the reader wants their changes, and so the silent ones too */
 };
 
 enum outcome_news { OUTCOME_NEWS_OPTIMISTIC, OUTCOME_NEWS_CHANGED, OUTCOME_NEWS_FINAL };
@@ -53,6 +55,10 @@ bool outcomes_list_back(struct outcome_reader *reader,
                         const struct outcomes_view *view,
                         struct place after);
 bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *view);
+
+/* The pre-block from which no outcome is lost for good, or lacks changes that the reader wants. */
+uint64_t outcomes_complete_from(const struct outcome_reader *reader,
+                                const struct outcomes_view *view);
 
 /* True if outcomes after the cursor may be missing. */
 bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view);

@@ -5,8 +5,13 @@
 
 #include "common/db/db.h"
 
-#define KEY_BYTES_MAX (1 + sizeof(struct tag) + PLACE_BYTES + 1)
-#define ROW_BYTES_MAX (8 + 8 + 2 + TAGS_MAX * sizeof(struct tag) + OUTCOME_BYTES_MAX)
+#define KEY_BYTES_MAX  (1 + sizeof(struct tag) + PLACE_BYTES + 1)
+#define ROW_HEAD_BYTES (8 + 8 + 2)
+
+/* In a row's count of earlier tags. */
+#define HAS_CHANGES 0x8000u
+#define IS_SILENT   0x4000u
+_Static_assert(TAGS_MAX < IS_SILENT, "the count leaves room for the flags");
 
 /* The database's memory is two memtables and the cache, which also holds the files' indexes. */
 #define MEMTABLE_BYTES ((size_t)4 << 20)
@@ -19,7 +24,8 @@ struct outcome_store {
     struct db *db;
     uint8_t header[OUTCOME_HEADER_BYTES]; /* of the last commit */
     struct tags tags;
-    uint8_t row[ROW_BYTES_MAX];
+    uint8_t *row; /* for encoding one */
+    size_t row_capacity;
 };
 
 struct key {
@@ -36,6 +42,18 @@ static struct key key_of(const struct tag *tag, struct place place)
     writer_u8(&writer, tag == NULL ? 'O' : 'T');
     if (tag != NULL) writer_copy(&writer, tag->bytes, sizeof tag->bytes);
     place_encode(&writer, place);
+    key.len = writer.len;
+    return key;
+}
+
+static struct key key_of_part(struct place place, uint32_t number)
+{
+    struct key key = {0};
+    struct writer writer = writer_make(key.bytes, sizeof key.bytes);
+
+    writer_u8(&writer, 'R');
+    place_encode(&writer, place);
+    writer_u32_be(&writer, number);
     key.len = writer.len;
     return key;
 }
@@ -68,7 +86,11 @@ static bool decode_row(struct outcome_row *row, struct outcome_store *store, str
 
     row->added = reader_u64(&reader);
     row->revised = reader_u64(&reader);
-    row->earlier = reader_view(&reader, reader_u16(&reader) * sizeof(struct tag));
+    const uint16_t count = reader_u16(&reader);
+    row->earlier = reader_view(&reader, count % IS_SILENT * sizeof(struct tag));
+    row->is_silent = (count & IS_SILENT) != 0;
+    row->changes = (struct outcome_changes){0};
+    if ((count & HAS_CHANGES) != 0) row->changes = outcome_changes_decode(&reader);
     if (outcome_decode(&row->outcome, reader_view(&reader, reader.left))) return true;
     db_fail_read(store->db, "Corruption: an outcome does not decode");
     return false;
@@ -81,6 +103,15 @@ bool outcome_store_get(struct outcome_row *ret_row, struct outcome_store *store,
 
     ret_row->place = place;
     return value.data != NULL && decode_row(ret_row, store, value);
+}
+
+struct bytes outcome_store_get_part(struct outcome_store *store,
+                                    struct place place,
+                                    uint32_t number)
+{
+    const struct key key = key_of_part(place, number);
+
+    return db_get(store->db, DB_DEFAULT, view_of(&key));
 }
 
 static bool current_row(struct outcome_row *ret_row,
@@ -147,18 +178,36 @@ static uint64_t write_key(struct outcome_store *store,
     return key.len + value.len;
 }
 
-/* Puts or deletes a row and its keys in the index. Returns their bytes. */
-static uint64_t write_row(struct outcome_store *store, const struct outcome_row *row, bool is_put)
+static struct bytes encode_row(struct outcome_store *store, const struct outcome_row *row)
 {
-    const struct bytes empty = {store->row, 0};
-    struct writer writer = writer_make(store->row, sizeof store->row);
+    const bool has_changes = row->changes.parts > 0;
+    const size_t capacity = ROW_HEAD_BYTES + row->earlier.len +
+                            outcome_changes_bytes(&row->changes) + OUTCOME_HEAD_BYTES +
+                            row->outcome.entries.len;
 
+    if (capacity > store->row_capacity) {
+        store->row = realloc(store->row, store->row_capacity = capacity);
+        CHECK(store->row != NULL);
+    }
+    struct writer writer = writer_make(store->row, capacity);
     writer_u64(&writer, row->added);
     writer_u64(&writer, row->revised);
-    writer_u16(&writer, (uint16_t)(row->earlier.len / sizeof(struct tag)));
+    writer_u16(&writer,
+               (uint16_t)(row->earlier.len / sizeof(struct tag) | (has_changes ? HAS_CHANGES : 0) |
+                          (row->is_silent ? IS_SILENT : 0)));
     if (row->earlier.len > 0) writer_copy(&writer, row->earlier.data, row->earlier.len);
+    if (has_changes) outcome_changes_encode(&writer, &row->changes);
     outcome_encode(&writer, &row->outcome);
-    uint64_t bytes = write_key(store, key_of(NULL, row->place), writer_view(&writer), is_put);
+    CHECK(!writer.failed);
+    return writer_view(&writer);
+}
+
+/* Puts or deletes a row and its keys in the index. Returns their bytes, with those of its further changes. */
+static uint64_t write_row(struct outcome_store *store, const struct outcome_row *row, bool is_put)
+{
+    const struct bytes empty = text_view("");
+    uint64_t bytes = row->changes.further_bytes +
+                     write_key(store, key_of(NULL, row->place), encode_row(store, row), is_put);
 
     tags_of_outcome(&store->tags, &row->outcome);
     tags_merge(&store->tags, row->earlier);
@@ -182,6 +231,16 @@ void outcome_store_remove(struct outcome_store *store,
 {
     header->rows = u64_minus(header->rows, 1);
     header->bytes = u64_minus(header->bytes, write_row(store, row, false));
+    for (uint32_t number = 1; number < row->changes.parts; number++)
+        (void)write_key(store, key_of_part(row->place, number), text_view(""), false);
+}
+
+void outcome_store_put_part(struct outcome_store *store,
+                            struct place place,
+                            uint32_t number,
+                            struct bytes part)
+{
+    (void)write_key(store, key_of_part(place, number), part, true);
 }
 
 bool outcome_store_has_changes(const struct outcome_store *store)
@@ -292,6 +351,7 @@ void outcome_store_close(struct outcome_store *store)
 {
     if (store == NULL) return;
     db_free(store->db);
+    free(store->row);
     free(store);
 }
 

@@ -1,8 +1,11 @@
 /* Outcomes and their index in a RocksDB database, on disk or in memory.
  *
  *   "H"             header.h
- *   "O" place       added u64 | revised u64 | count u16 | so many earlier tags | the kernel's record
+ *   "O" place       added u64 | revised u64 | count u16 | so many earlier tags | changes, as in row.h | the kernel's record
+ *   "R" place N     part N of its changes, from 1; N is a u32 BE
  *   "T" tag place   empty; for each tag of the record, and each earlier one
+ *
+ * Bit 15 of `count` says that the changes are present, and bit 14 is `is_silent`. Versions 1 and 2 set neither.
  *
  * Places are as in place.h, and other integers are little-endian. A write does not wait for the disk: it survives the end of the
  * process, and after outcome_store_sync also that of the machine.
@@ -13,19 +16,11 @@
 
 #include "common/config/config.h"
 #include "sequencer/outcomes/header.h"
+#include "sequencer/outcomes/row.h"
 #include "sequencer/outcomes/tags.h"
 
 struct db_gate;
 struct outcome_store;
-
-/* The bytes are views. */
-struct outcome_row {
-    struct place place;
-    uint64_t added;       /* the header's `forcings` when it was first stored */
-    uint64_t revised;     /* and when it last changed */
-    struct bytes earlier; /* sorted tags of the accounts and events that it had before a change */
-    struct outcome outcome;
-};
 
 /* `directory` NULL: in memory. A new store has a header of zeros. ERR_VERSION, ERR_CORRUPT, ERR_CONFLICT or ERR_IO with a
  * line. On a full disk it opens, and has a failure. `gate` may be NULL. */
@@ -48,6 +43,12 @@ void outcome_store_put(struct outcome_store *store,
 void outcome_store_remove(struct outcome_store *store,
                           struct outcome_header *header,
                           const struct outcome_row *row);
+
+/* For each further part of the changes of a row that is put. */
+void outcome_store_put_part(struct outcome_store *store,
+                            struct place place,
+                            uint32_t number,
+                            struct bytes part);
 
 /* Writes those changes and the header atomically, if there is anything new. */
 bool outcome_store_has_changes(const struct outcome_store *store);
@@ -74,6 +75,11 @@ void outcome_store_retry(struct outcome_store *store);
 bool outcome_store_get(struct outcome_row *ret_row,
                        struct outcome_store *store,
                        struct place place);
+
+/* A further part of a row's changes, which is valid as long; `data` NULL: none. */
+struct bytes outcome_store_get_part(struct outcome_store *store,
+                                    struct place place,
+                                    uint32_t number);
 
 /* The first row after a place that has the tag. */
 bool outcome_store_find(struct outcome_row *ret_row,

@@ -65,3 +65,11 @@ kernel_any_state = custom_target(output: 'kernel_any_state.wasm', depends: libso
 test('sequencer_tables', find_program('tables.py'), args: ['--build', meson.project_build_root()],
   depends: [dsn_sequencer, dsn_observer, dsn_node, dsn_tool, kernel_any_state],
   suite: ['cluster', 'ci'], timeout: 600)
+
+kernel_indexed = custom_target(output: 'kernel_indexed.wasm', depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, 'indexed.c', '../../examples/payments/application.c'],
+  env: {'APPLICATION': meson.current_source_dir() / 'indexed.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+test('sequencer_indexer', find_program('indexer.py'), args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes, kernel_indexed],
+  suite: ['cluster', 'ci'], timeout: 600)

@@ -40,7 +40,7 @@ unit_tests = {
   'sequencer/ahead': [['outcome_reports'], sequencer_dep, 30],
   'sequencer/calls': [['in_flight', 'overload', 'wakeup_plan'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
-  'sequencer/outcomes': [['outcome_json', 'timer_outcomes'], sequencer_dep, 120],
+  'sequencer/outcomes': [['outcome_history', 'outcome_json', 'timer_outcomes'], sequencer_dep, 120],
   'sequencer/rollup': [['rollup_copy', 'rollup_state'], [sequencer_dep, kernel_rig_dep], 120],
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
@@ -123,10 +123,11 @@ test('row_cursor',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/table_cursors_v2.txt'), suite: ['unit', 'quick', 'sanitize'])
 
-test('outcome_history',
-  executable('test_outcome_history', 'sequencer/outcomes/test_outcome_history.c',
+test('outcome_format',
+  executable('test_outcome_format', 'sequencer/outcomes/test_outcome_format.c',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
-  args: files('../golden/outcome_store_v1.records', '../golden/outcome_store_v2.records'),
+  args: files('../golden/outcome_store_v1.records', '../golden/outcome_store_v2.records',
+    '../golden/outcome_store_v3.records', '../golden/outcome_canonical_v1.bin'),
   suite: ['unit', 'quick', 'sanitize'], timeout: 120)
 
 foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/history', 'namespace_records': 'consensus/core',

@@ -13,7 +13,20 @@ from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
 from dsn.node_reader import NodeReader
 from dsn.origination import Origination
-from dsn.outcome import Announcement, Deposit, Event, Fees, Halt, Info, Outcome, Page, State, Timer, Withdrawal
+from dsn.outcome import (
+    Announcement,
+    Deposit,
+    Event,
+    Fees,
+    Halt,
+    Info,
+    Outcome,
+    Page,
+    RowChange,
+    State,
+    Timer,
+    Withdrawal,
+)
 from dsn.payments import IdInUse, PendingCall
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
@@ -56,6 +69,7 @@ __all__ = [
     "Rejected",
     "Rollup",
     "Row",
+    "RowChange",
     "RowPage",
     "Signer",
     "State",

@@ -35,9 +35,16 @@ class Timer:
 
 
 @dataclass(frozen=True)
+class RowChange:
+    table: str
+    key: dict[str, Any] | None  # None: the table has lost all its rows
+    value: dict[str, Any] | None  # None: the row is deleted
+
+
+@dataclass(frozen=True)
 class Outcome:
     id: str
-    kind: str  # transaction, forced, deposit, end_block or timer
+    kind: str  # transaction, forced, deposit, end_block, timer or migration
     status: str  # applied, failed, refused or duplicate
     cause: str  # "none" without a failure
     reason: str | None
@@ -56,6 +63,7 @@ class Outcome:
     withdrawals: list[Withdrawal]
     truncated: bool
     timer: Timer | None = None  # of a timer that ran
+    rows: list[RowChange] | None = None  # only in a stream with `rows`, and if the server has recorded them
 
     @property
     def ok(self) -> bool:

@@ -255,16 +255,18 @@ class Rollup:
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
                token: str | None = None, after: str | int | None = None, patience: float = math.inf,
-               on_status: OnStatus | None = None, connect: bool = True, history: str | None = None) -> Stream:
+               on_status: OnStatus | None = None, connect: bool = True, history: str | None = None,
+               rows: bool = False) -> Stream:
         """Outcomes from now on, or after a cursor or a pre-block. It reconnects until it is closed, or until no
         endpoint has answered for `patience` seconds. `on_status` gets "online" and None, or "offline" and the cause, at
         each change. Returns once it is connected. Without `connect` the first read connects, so that close() can end
-        that wait too. A new network at the URL raises Refused (409 wrong_rollup). `history` is as for state()."""
+        that wait too. A new network at the URL raises Refused (409 wrong_rollup). `history` is as for state(). With
+        `rows`, each outcome has the rows of tables that it has changed."""
         check_history(history)
         check_seconds("patience", patience)
         if on_status is not None and not callable(on_status):
             raise TypeError(f"on_status: expected a function, got {type(on_status).__name__}")
-        given = {"account": account, "event": event, "kind": kind, "token": token}
+        given = {"account": account, "event": event, "kind": kind, "token": token, "rows": "true" if rows else None}
         filters = {name: value for name, value in given.items() if value is not None}
         return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note,
                       on_status, connect, history)

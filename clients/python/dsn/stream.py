@@ -9,9 +9,10 @@ import json
 import time
 import urllib.parse
 from collections.abc import Callable, Generator
-from dataclasses import dataclass
-from typing import Optional
+from dataclasses import dataclass, replace
+from typing import Any, Optional
 
+from dsn.changes import read_changes
 from dsn.endpoints import PAUSE_SECONDS, PAUSE_SECONDS_MAX, Endpoints, is_permanent
 from dsn.errors import Error, Refused, Unreachable
 from dsn.outcome import Outcome, read_outcome
@@ -31,7 +32,15 @@ class Update:
     cursor: str  # as `after`, it resumes the stream behind this update
 
 
-def read_events(server: Server, path: str, seconds: float) -> Generator[tuple[Update, str], None, None]:
+def read_event_outcome(server: Server, said: Any, has_rows: bool) -> Outcome:
+    def ask(path: str) -> Any:
+        return server.call(path, lambda part: part, SILENCE_SECONDS)
+
+    return replace(read_outcome(said), rows=read_changes(said, ask)) if has_rows else read_outcome(said)
+
+
+def read_events(server: Server, path: str, seconds: float,
+                has_rows: bool = False) -> Generator[tuple[Update, str], None, None]:
     """Each with its history, and heartbeats too. It ends only with an Error."""
     with server.exchange(path, min(seconds, SILENCE_SECONDS), accept="text/event-stream") as (response, line):
         fields: dict[bytes, bytes] = {}
@@ -45,7 +54,7 @@ def read_events(server: Server, path: str, seconds: float) -> Generator[tuple[Up
             elif not text.strip() and b"data" in fields:
                 name = fields.get(b"event", b"").decode()
                 has_outcome = name in ("optimistic", "changed", "final")
-                outcome = read_outcome(json.loads(fields[b"data"])) if has_outcome else None
+                outcome = read_event_outcome(server, json.loads(fields[b"data"]), has_rows) if has_outcome else None
                 yield Update(name, outcome, fields.get(b"id", b"").decode()), history_of(response)
                 fields = {}
                 line.extend(SILENCE_SECONDS)
@@ -126,7 +135,7 @@ class Reader:
         query = {**self._filters, **({"after": cursor} if cursor else {})}
         if is_index(cursor) and (history := self.given_history or self._history):
             query["history"] = history
-        self._events = read_events(server, "/v1/outcomes?" + urllib.parse.urlencode(query), seconds)
+        self._events = read_events(server, "/v1/outcomes?" + urllib.parse.urlencode(query), seconds, "rows" in query)
         first, self._history = next(self._events)
         return first
 

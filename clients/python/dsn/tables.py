@@ -113,6 +113,13 @@ class Table:
         query = Query({"prefix": prefix, "low": low, "high": high}, descending, page_size)
         return self._rows(query, Freshness(final, after, wait, history))
 
+    def pages(self, *, prefix: Any = (), low: Any = (), high: Any = (), descending: bool = False,
+              page_size: int = 100, final: bool = False, after: int | None = None, wait: float = 60.0,
+              history: str | None = None) -> Iterator[RowPage]:
+        """The pages of scan(), at least one. Each names the `preblock` of its state, which never falls."""
+        query = Query({"prefix": prefix, "low": low, "high": high}, descending, page_size)
+        return self._source.pages(self.name, query, Freshness(final, after, wait, history))
+
     def count(self, *, final: bool = False, after: int | None = None, wait: float = 60.0,
               history: str | None = None) -> int:
         """Reads every row if the source does not know their number, because some have not moved yet."""

@@ -114,14 +114,15 @@ static void book_withdrawal(struct bytes entry)
         (uint64_t)record.funds.amount;
 }
 
-static void book(void *context, const struct outcome *outcome, bool is_forced)
+static void book(void *context, const struct outcome_report *report)
 {
+    const struct outcome *outcome = &report->outcome;
     struct bytes entries = outcome->entries;
     struct event event = {.name = text_view("")};
     struct outcome_entry entry;
     uint32_t sender = USERS;
 
-    (void)context, (void)is_forced;
+    (void)context;
     if (outcome->cause == OUTCOME_CAUSE_MALFORMED) return; /* it only fills a pre-block */
     accounts.last = *outcome;
     memset(accounts.reason, 0, sizeof accounts.reason);

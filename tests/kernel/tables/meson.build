@@ -34,3 +34,9 @@ test_tables_kernel = executable('test_tables_kernel', 'test_kernel.c', 'model.c'
 foreach name, run : {'tables_kernel': [['kernel', 'ci', 'sanitize'], '1'], 'tables_kernel_long': ['full', '20']}
   test(name, test_tables_kernel, args: run[1], depends: [kernel_tables_library, kernel_calls_library], suite: run[0], timeout: 600)
 endforeach
+
+test_tables_changes = executable('test_tables_changes', 'test_changes.c', dependencies: [kernel_rig_dep, sequencer_dep],
+  c_args: ['-DKERNEL_TABLES="' + kernel_tables.full_path() + '"', '-DKERNEL_TABLES_LIBRARY="' + kernel_tables_library.full_path() + '"'])
+foreach name, run : {'tables_changes': [['kernel', 'ci', 'sanitize'], '1'], 'tables_changes_long': ['full', '20']}
+  test(name, test_tables_changes, args: run[1], depends: kernel_tables_library, suite: run[0], timeout: 600)
+endforeach

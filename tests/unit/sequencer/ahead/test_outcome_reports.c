@@ -10,11 +10,13 @@
 
 static char origins[ITEMS + 1];
 
-static void take(void *context, const struct outcome *outcome, bool is_forced)
+static void take(void *context, const struct outcome_report *report)
 {
+    const struct outcome *outcome = &report->outcome;
+
     (void)context;
     assert_int_equal(outcome->item, strlen(origins) + 1);
-    origins[outcome->item - 1] = is_forced ? 'F' : '-';
+    origins[outcome->item - 1] = report->origin == OUTCOME_FORCED_BY_L1 ? 'F' : '-';
 }
 
 static void add_forcing(struct durable *durable, uint64_t number, uint64_t done, uint64_t last)

@@ -26,10 +26,11 @@ static void on_print(void *context, struct bytes text)
     CHECK(sem_post(&entered) == 0 && sem_wait(&released) == 0);
 }
 
-static void prepare(void *context, struct durable *state)
+static bool prepare(void *context, struct durable *state)
 {
     (void)context;
     durable_set(state, durable_path("/prepared"), text_view(""));
+    return false;
 }
 
 static void on_done(void *context, enum pvm_result result, const struct durable *before)

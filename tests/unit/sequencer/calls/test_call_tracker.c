@@ -297,7 +297,7 @@ static void store_failure(struct outcomes *outcomes, const struct call *call, bo
 
     crypto_hash(&outcome.hash, (struct bytes[]){bytes_of(call)}, 1);
     outcomes_begin_run(outcomes, 0, last_index - 1);
-    outcomes_add(outcomes, &outcome, false);
+    outcomes_add(outcomes, &(struct outcome_report){.outcome = outcome});
     outcomes_end_run(outcomes, last_index);
 }
 

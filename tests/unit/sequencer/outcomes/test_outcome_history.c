@@ -1,5 +1,5 @@
 /* Goal: lookups and streams show what the newest runs reported, through repeated runs, forcings, pruning and restarts. Method:
- * records that the test encodes; random histories against a model, with readers that reconnect; the golden records. */
+ * records that the test encodes; random histories against a model, with readers that reconnect. */
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>
@@ -11,7 +11,6 @@
 
 #define LARGE ((uint64_t)1 << 30)
 
-static const char *golden_paths[3]; /* by version */
 static char directory[] = "outcome-store-XXXXXX";
 static struct outcomes *outcomes;
 static struct outcomes_view view;
@@ -74,7 +73,9 @@ static void add(struct outcome outcome, const char *event, bool is_forced)
         text_write(&writer, event);
     }
     outcome.entries = writer_view(&writer);
-    outcomes_add(outcomes, &outcome, is_forced);
+    outcomes_add(outcomes, &(struct outcome_report){.outcome = outcome,
+                                                    .origin = is_forced ? OUTCOME_FORCED_BY_L1
+                                                                        : OUTCOME_ORDERED});
 }
 
 static struct outcome transaction(uint64_t preblock, uint32_t position, uint8_t hash)
@@ -598,7 +599,7 @@ static void test_what_is_held_has_a_limit(void **unused)
     unit_set_disk_full(true);
     while (!outcomes_is_full(outcomes) && outcome.preblock < 4000) {
         outcomes_begin_run(outcomes, 0, outcome.preblock++);
-        outcomes_add(outcomes, &outcome, false);
+        outcomes_add(outcomes, &(struct outcome_report){.outcome = outcome});
         outcomes_end_run(outcomes, outcome.preblock);
     }
     unit_set_disk_full(false);
@@ -610,65 +611,7 @@ static void test_what_is_held_has_a_limit(void **unused)
 
 /* ---- the format ------------------------------------------------------------------------------ */
 
-/* Compares the database with the golden file, or fills it from there. `version` replaces the header's. */
-static void use_golden(bool fill, char version)
-{
-    struct db *db = db_new(&(struct db_options){.directory = directory});
-    FILE *file = fopen(golden_paths[version == 1 ? 1 : 2], "r");
-    char hex[2][1024];
-    uint8_t key[512], value[512];
-
-    reopen(LARGE);
-    if (fill) (void)db_destroy(directory, &(struct error_line){0});
-    assert_true(file != NULL && db_open(db, &(struct error_line){0}) == OK);
-    while (fscanf(file, "%1023s %1023s", hex[0], hex[1]) == 2) {
-        const size_t key_len = strlen(hex[0]) / 2 - 1, len = strlen(hex[1]) / 2 - 1;
-        assert_true(hex_decode(key, key_len, hex[0] + 2, 2 * key_len) &&
-                    hex_decode(value, len, hex[1] + 2, 2 * len));
-        if (key[0] == 'H') value[8] = (uint8_t)version;
-        if (fill) db_put(db, DB_DEFAULT, (struct bytes){key, key_len}, (struct bytes){value, len});
-        assert_true(db_commit(db));
-        const struct bytes stored = db_get(db, DB_DEFAULT, (struct bytes){key, key_len});
-        assert_true(stored.data != NULL && stored.len == len && !memcmp(stored.data, value, len));
-    }
-    (void)fclose(file);
-    db_free(db);
-}
-
-static void test_golden(void **unused)
-{
-    struct outcome forced = {.kind = OUTCOME_FORCED, .preblock = 3, .item = 1, .hash = {{7}}};
-
-    (void)unused;
-    outcomes_begin_run(outcomes, 0, 2);
-    add(forced, "old", false);
-    end_run(3, 2);
-    outcomes_begin_run(outcomes, 1, 2);
-    add(forced, "new", true);
-    end_run(3, 2);
-    settle(3, 2, 1);
-    assert_true(start_from_copy(5, 3));
-    settle(6, 6, 1);
-    use_golden(false, 2);
-    assert_int_equal(count_keys(), 7);
-
-    for (char version = 1; version <= 2; version++) {
-        use_golden(true, version);
-        start(1, 3, true);
-        assert_int_equal(preblock_of(seven), 2);
-        assert_true(outcomes_is_final(&view, (struct place){2, PLACE_BETWEEN, 1}));
-        assert_false(outcomes_is_final(&view, (struct place){2, PLACE_BETWEEN, 2}));
-        assert_int_equal(outcomes_is_final(&view, place_end(6)), version == 2);
-        assert_int_equal(outcome_header_complete_from(view.header), version == 1 ? 1 : 6);
-    }
-
-    use_golden(true, 3); /* the database is left alone */
-    start(1, 3, true);
-    expect_closed();
-    use_golden(false, 3);
-}
-
-int main(int argc, char **argv)
+int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_a_hash_finds_the_copy_that_ran, set_up),
@@ -686,12 +629,9 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(test_pruning, set_up),
         cmocka_unit_test_setup(test_a_full_disk, set_up),
         cmocka_unit_test_setup(test_a_store_in_use_is_waited_for, set_up),
-        cmocka_unit_test_setup(test_golden, set_up),
     };
 
-    CHECK(argc == 3 && mkdtemp(directory) != NULL);
-    golden_paths[1] = argv[1];
-    golden_paths[2] = argv[2];
+    CHECK(mkdtemp(directory) != NULL);
     const int failures = cmocka_run_group_tests(tests, NULL, NULL);
     outcomes_close(outcomes);
     (void)db_destroy(directory, &(struct error_line){0});

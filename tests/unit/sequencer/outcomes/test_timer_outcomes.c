@@ -18,7 +18,7 @@ static void add(enum outcome_kind kind, uint64_t preblock, uint32_t position)
                                     .item = kind == OUTCOME_DEPOSIT ? preblock : 0,
                                     .entries = text_view("")};
 
-    outcomes_add(outcomes, &outcome, false);
+    outcomes_add(outcomes, &(struct outcome_report){.outcome = outcome});
 }
 
 static void end_run(uint64_t index, uint64_t finalized)
