@@ -28,7 +28,7 @@ CHECKS_PER_1000 = 30
 # A room's door is the header for everybody else; in common/ itself each tool is its own door. Nobody includes
 # a program. Freestanding rooms also run without an operating system or must not notice one.
 ROOMS = [
-    ("agreed", "common/format", "format.h governance.h lanes.h seat_terms.h upgrade_records.h", ""),
+    ("agreed", "common/format", "format.h bucket.h governance.h lanes.h seat_terms.h upgrade_records.h", ""),
     ("agreed", "common/wallet", "wallet.h", "common/format"),
     ("agreed", "common/tables", "tables.h record.h", "common/format common/wallet"),
     ("agreed", "common/wrapped", "wrapped.h", "common/format"),

@@ -5,14 +5,15 @@
 #include <sodium/crypto_shorthash.h>
 #include <stdlib.h>
 
+#include "common/format/bucket.h"
+
 #define SECOND_NS 1000000000u
 
 /* ---- a bucket -------------------------------------------------------------------------------- */
 
 static uint64_t wait_of(uint64_t full_ns, uint64_t rate, uint64_t now_ns)
 {
-    /* Empty is a second before full. */
-    return rate == 0 ? 0 : u64_minus(full_ns, now_ns + SECOND_NS - 1);
+    return rate == 0 ? 0 : bucket_wait(full_ns, SECOND_NS - 1, now_ns);
 }
 
 uint64_t rate_bucket_wait_ns(const struct rate_bucket *bucket,
@@ -26,9 +27,7 @@ uint64_t rate_bucket_wait_ns(const struct rate_bucket *bucket,
 static void take(uint64_t *full_ns, uint64_t rate, uint64_t cost, uint64_t now_ns)
 {
     CHECK(cost <= RATE_COST_MAX);
-    if (rate == 0) return;
-    /* Rounded up: a rate is not exceeded by what is lost in rounding. */
-    *full_ns = u64_max(*full_ns, now_ns) + (cost * SECOND_NS + rate - 1) / rate;
+    if (rate > 0) bucket_take(full_ns, bucket_cost(cost, rate, SECOND_NS), now_ns);
 }
 
 void rate_bucket_take(struct rate_bucket *bucket,
@@ -48,7 +47,7 @@ void rate_bucket_give_back(struct rate_bucket *bucket,
 
     rate_bucket_take(&taken, rates, cost, 0);
     for (size_t i = 0; i < 2; i++)
-        bucket->full_ns[i] = u64_minus(bucket->full_ns[i], taken.full_ns[i]);
+        bucket_give_back(&bucket->full_ns[i], taken.full_ns[i]);
 }
 
 /* ---- a table --------------------------------------------------------------------------------- */

@@ -1,13 +1,7 @@
-/* Rate limits as token buckets that may be overdrawn.
+/* Limits on transactions and bytes a second, each a token bucket (common/format/bucket.h) of one second's worth.
  *
- * A bucket holds one second's worth of its rate and fills at that rate. Something is let in while
- * the bucket is not empty, and takes its whole cost out of it, below zero if it is larger than what
- * is left; then nothing is let in until the debt has been filled up again. So a message larger than
- * the bucket passes, now and then, and the average holds; nothing needs to know its cost before it
- * is let in.
- *
- * A bucket is one number: the time at which it will be full again. Time comes from the caller, in
- * nanoseconds of any clock that does not go back. A rate of 0 is no limit. */
+ * Something is let in while neither bucket is empty, and then takes its whole cost. So a message larger than a bucket passes now and
+ * then, and the average holds. Time is in nanoseconds of any clock that does not go back. */
 #ifndef COMMON_ACCESS_RATE_LIMIT_H
 #define COMMON_ACCESS_RATE_LIMIT_H
 

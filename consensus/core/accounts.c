@@ -1,5 +1,6 @@
 #include "consensus/core/accounts.h"
 
+#include "common/format/bucket.h"
 #include "common/format/lanes.h"
 
 #define DAY_US UINT64_C(86400000000)
@@ -9,22 +10,12 @@
 /* The time in which a bucket regains so many bytes. Saturates where the product would overflow. */
 static uint64_t time_of(uint64_t bytes, uint64_t daily_bytes)
 {
-    return (u64_min(bytes, UINT64_MAX / 2 / DAY_US) * DAY_US + daily_bytes - 1) / daily_bytes;
-}
-
-static void fill(uint64_t *empty_us, uint64_t cost_us, uint64_t at_us)
-{
-    *empty_us = u64_max(*empty_us, at_us) + cost_us;
-}
-
-static uint64_t level_us(const struct accounts *accounts, uint64_t empty_us)
-{
-    return u64_minus(empty_us, accounts->steady_us);
+    return bucket_cost(u64_min(bytes, UINT64_MAX / 2 / DAY_US), daily_bytes, DAY_US);
 }
 
 static uint64_t ordered_level_us(const struct accounts *accounts, const struct account *account)
 {
-    return u64_minus(account->ordered_us, accounts->now_us);
+    return bucket_used(account->ordered_us, accounts->now_us);
 }
 
 static uint64_t load_bytes(struct batch_load load, uint64_t overhead_bytes)
@@ -232,11 +223,11 @@ void accounts_execute(struct accounts *accounts,
     accounts->now_us = u64_max(accounts->now_us, accounts->record_us);
     accounts->recent_bytes[entry->author] += bytes;
     if (daily_bytes > 0)
-        fill(&account->ordered_us, time_of(entry->bytes + ACCOUNT_POSTED_BYTES, daily_bytes),
-             accounts->record_us);
+        bucket_take(&account->ordered_us, time_of(entry->bytes + ACCOUNT_POSTED_BYTES, daily_bytes),
+                    accounts->record_us);
     if (is_locked(accounts, ns) && record->round > accounts->locked_round[ns])
-        fill(&account->overdraft_us, time_of(bytes, overdraft_bytes(accounts)),
-             accounts->steady_us);
+        bucket_take(&account->overdraft_us, time_of(bytes, overdraft_bytes(accounts)),
+                    accounts->steady_us);
 }
 
 uint64_t accounts_used_bytes(const struct accounts *accounts, authority_t author, namespace_t ns)
@@ -279,7 +270,7 @@ static bool fits_overdraft(const struct accounts *accounts,
 {
     if (!is_locked(accounts, entry->namespace)) return true;
     const struct account *account = accounts_of(accounts, entry->author, entry->namespace);
-    return level_us(accounts, account->overdraft_us) +
+    return bucket_used(account->overdraft_us, accounts->steady_us) +
                time_of(load_bytes(load, ACCOUNT_PAGE_BYTES), overdraft_bytes(accounts)) <=
            times * DAY_US;
 }
@@ -408,11 +399,11 @@ bool accounts_may_propose_again(const struct accounts *accounts,
 /* ---- stored bytes ---------------------------------------------------------------------------- */
 
 static bool has_room(const struct accounts *accounts,
-                     uint64_t empty_us,
+                     uint64_t bucket_us,
                      const struct batch_stored *batch,
                      uint64_t limit_us)
 {
-    return level_us(accounts, empty_us) +
+    return bucket_used(bucket_us, accounts->steady_us) +
                time_of(page_bytes(batch->bytes), stored_bytes(accounts)) <=
            limit_us;
 }
@@ -469,9 +460,10 @@ void accounts_store(struct accounts *accounts,
     if (adopter < accounts->committee->count && !author_has_room(accounts, entry, batch)) {
         entry->is_adopted = true;
         entry->adopter = adopter;
-        fill(&accounts->adopted_us[adopter], cost_us, accounts->steady_us);
+        bucket_take(&accounts->adopted_us[adopter], cost_us, accounts->steady_us);
     } else if (is_authors(entry, batch)) {
-        fill(&accounts->stored_us[batch_member(&batch->info.id)], cost_us, accounts->steady_us);
+        bucket_take(&accounts->stored_us[batch_member(&batch->info.id)], cost_us,
+                    accounts->steady_us);
     }
 }
 
@@ -482,12 +474,11 @@ void accounts_refund_ordered(struct accounts *accounts, const struct batch_entry
                                             : &accounts->stored_us[entry->author];
 
     /* An eighth more, so that an honest member's batches that came twice or were lost do not add up. */
-    *stored_us = u64_minus(*stored_us, time_of(bytes + bytes / 8, stored_bytes(accounts)));
+    bucket_give_back(stored_us, time_of(bytes + bytes / 8, stored_bytes(accounts)));
 }
 
 void accounts_refund_adopted(struct accounts *accounts, uint64_t bytes)
 {
     for (authority_t a = 0; a < accounts->committee->count; a++)
-        accounts->adopted_us[a] =
-            u64_minus(accounts->adopted_us[a], time_of(bytes, stored_bytes(accounts)));
+        bucket_give_back(&accounts->adopted_us[a], time_of(bytes, stored_bytes(accounts)));
 }

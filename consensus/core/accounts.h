@@ -14,7 +14,7 @@
  * headers can name its batches (batch_table.h). So honest voters of stake F + 1 have found room for each batch that is executed,
  * and it orders less than 2 * burst_bytes + t * daily_bytes in t days.
  *
- * `recent` is in bytes, and drains by rounds. Each other bucket is the time at which it will be empty again. Why honest members
+ * `recent` is in bytes, and drains by rounds. The others are those of common/format/bucket.h. Why honest members
  * never wait: docs/spec/batches.md, "Quotas". */
 #ifndef CONSENSUS_CORE_ACCOUNTS_H
 #define CONSENSUS_CORE_ACCOUNTS_H

@@ -8,6 +8,7 @@
 #include <event2/event.h>
 
 #include "common/clock.h"
+#include "common/format/bucket.h"
 #include "common/log.h"
 
 static uint64_t random_u64(void)
@@ -124,7 +125,8 @@ static void on_rested(evutil_socket_t fd, short what, void *context)
 /* True when the link is beyond its budget: it is read again when a little is back. */
 static bool rests(struct mesh_connection *connection)
 {
-    const uint64_t over_us = u64_minus(connection->slot->spent_us, clock_now_us() + MESH_BUDGET_US);
+    const uint64_t over_us =
+        bucket_wait(connection->slot->spent_us, MESH_BUDGET_US, clock_now_us());
     const uint64_t rest_us = over_us + 4 * MESH_WAKE_US;
     const struct timeval rest = {(time_t)(rest_us / 1000000), (suseconds_t)(rest_us % 1000000)};
 

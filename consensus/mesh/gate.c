@@ -11,6 +11,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/congestion.h"
+#include "common/format/bucket.h"
 #include "common/log.h"
 
 /* Connections taken per call, so that a flood of them does not hold up the loop. */
@@ -101,11 +102,11 @@ static bool begin_answer(struct visit *visit)
 {
     struct gate *gate = visit->gate;
     const uint64_t begun_us = clock_now_us();
-    const bool is_flood = gate->spent_us > begun_us + MESH_BUDGET_US;
+    const bool is_flood = bucket_used(gate->spent_us, begun_us) > MESH_BUDGET_US;
     const uint64_t price = is_flood ? ANSWER_PRICE * RESERVES : ANSWER_PRICE;
     uint64_t *spent_us = is_flood ? reserve_of(visit) : &gate->spent_us;
 
-    if (*spent_us > begun_us + MESH_BUDGET_US) return false;
+    if (bucket_used(*spent_us, begun_us) > MESH_BUDGET_US) return false;
     struct writer answer = writer_make(malloc(KNOCK_BYTES_MAX), KNOCK_BYTES_MAX);
     CHECK(answer.data != NULL);
     visit->knock.body.data = visit->data;
@@ -121,8 +122,8 @@ static bool begin_answer(struct visit *visit)
         (void)event_add(visit->event, NULL);
     }
     free(answer.data);
-    *spent_us = u64_max(*spent_us, begun_us) +
-                u64_min(price * (clock_now_us() - begun_us), MESH_BUDGET_US / 2);
+    bucket_take(spent_us, u64_min(price * (clock_now_us() - begun_us), MESH_BUDGET_US / 2),
+                begun_us);
     return answers;
 }
 

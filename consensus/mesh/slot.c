@@ -11,6 +11,7 @@
 
 #include "common/clock.h"
 #include "common/congestion.h"
+#include "common/format/bucket.h"
 #include "common/log.h"
 
 /* Members that start together do not all listen at once: for so long that is no news. */
@@ -235,9 +236,7 @@ void mesh_slot_lose(struct mesh_slot *slot,
 
 void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint64_t cost_us)
 {
-    struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
-
-    slot->spent_us = u64_max(slot->spent_us, clock_now_us()) + cost_us;
+    bucket_take(&mesh_slot_at(mesh, peer, link)->spent_us, cost_us, clock_now_us());
 }
 
 static void tick_current(struct mesh_slot *slot, uint64_t now_us)

@@ -1,5 +1,7 @@
 #include "consensus/pacing/throttle.h"
 
+#include "common/format/bucket.h"
+
 static void observe(struct throttle_peer *peer, const struct throttle_link *link, uint64_t now_us)
 {
     if (link->retransmissions > peer->retransmissions) peer->lossy_us = now_us + THROTTLE_MEMORY_US;
@@ -80,12 +82,12 @@ void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)
 void throttle_spend(struct throttle_bucket *bucket, uint64_t bytes, uint64_t now_us)
 {
     if (bucket->rate == 0) return;
-    const uint64_t from_us = u64_max(bucket->spent_us, u64_minus(now_us, 1000 * THROTTLE_BURST_MS));
-
-    bucket->spent_us = u64_min(from_us + bytes * 1000000 / bucket->rate, now_us + THROTTLE_DEBT_US);
+    bucket_take(&bucket->spent_us, bytes * 1000000 / bucket->rate,
+                u64_minus(now_us, 1000 * THROTTLE_BURST_MS));
+    bucket->spent_us = u64_min(bucket->spent_us, now_us + THROTTLE_DEBT_US);
 }
 
 uint32_t throttle_wait_ms(const struct throttle_bucket *bucket, uint64_t now_us)
 {
-    return (uint32_t)((u64_minus(bucket->spent_us, now_us) + 999) / 1000);
+    return (uint32_t)((bucket_used(bucket->spent_us, now_us) + 999) / 1000);
 }

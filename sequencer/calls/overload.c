@@ -1,6 +1,6 @@
 #include "sequencer/calls/overload.h"
 
-#include "common/format/format.h"
+#include "common/format/bucket.h"
 
 static bool is_overloaded(const struct backlog *backlog, uint64_t now_us)
 {
@@ -80,8 +80,9 @@ static void book(struct overload *overload, const struct overload_view *view)
     const uint64_t work_us = (view->admitted - overload->admitted) * spacing_us(overload, view);
 
     overload->admitted = view->admitted;
-    overload->booked_until_us = u64_min(u64_max(overload->booked_until_us, view->now_us) + work_us,
-                                        view->now_us + OVERLOAD_INTERVAL_US);
+    bucket_take(&overload->booked_until_us, work_us, view->now_us);
+    overload->booked_until_us =
+        u64_min(overload->booked_until_us, view->now_us + OVERLOAD_INTERVAL_US);
 }
 
 /* A lane always gets its share of the places. Another could otherwise fill them with checks that end slowly, such as one signer's
@@ -100,8 +101,8 @@ bool overload_may_check(struct overload *overload, const struct overload_view *v
     if (!is_overloaded(&overload->execution, view->now_us) ||
         view->open_checks + view->in_flight < OVERLOAD_BURST)
         return true;
-    const uint64_t booked_us =
-        overload->booked_until_us - view->now_us + view->open_checks * spacing_us(overload, view);
+    const uint64_t booked_us = bucket_used(overload->booked_until_us, view->now_us) +
+                               view->open_checks * spacing_us(overload, view);
     const bool may_check =
         view->next_wait_us <= OVERLOAD_INTERVAL_US && booked_us <= OVERLOAD_LATE_US;
     overload->has_delayed |= !may_check;

@@ -1,4 +1,5 @@
 /* Checks that several handlers apply to a peer's message. Each counts its own refusals. */
+#include "common/format/bucket.h"
 #include "consensus/core/step/state.h"
 
 bool core_round_is_useful(struct core *core, authority_t peer, round_t round)
@@ -24,15 +25,15 @@ bool core_is_signed(struct core *core, struct certifier_header *known)
 /* Serving costs reads. What is asked beyond the budget is asked again, of others. */
 bool core_may_read(struct core *core, authority_t peer, uint64_t cost_us)
 {
-    uint64_t begin_us = u64_max(core->read_us[peer], core->now_us);
+    const uint64_t used_us = bucket_used(core->read_us[peer], core->now_us);
 
-    if (begin_us == core->now_us) core->read_refusals[peer] = 0;
-    if (begin_us > core->now_us + CORE_READ_US_MAX) {
+    if (used_us == 0) core->read_refusals[peer] = 0;
+    if (used_us > CORE_READ_US_MAX) {
         core_refuse(core, REFUSED_FULL, peer);
         if (++core->read_refusals[peer] == CORE_READ_REFUSALS_MAX)
             core_cut(core, peer, "it asks for far more than it may");
         return false;
     }
-    core->read_us[peer] = begin_us + cost_us;
+    bucket_take(&core->read_us[peer], cost_us, core->now_us);
     return true;
 }
