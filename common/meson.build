@@ -40,6 +40,7 @@ common_shelf = static_library('common_shelf',
   'stats.c',
   'supervisor.c',
   'timer.c',
+  'verdict.c',
   'version.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
   implicit_include_directories: false, # limits.h here would hide the C library's

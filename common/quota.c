@@ -1,7 +1,6 @@
 #include "common/quota.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define DAY_US UINT64_C(86400000000)
 
@@ -43,23 +42,13 @@ void quota_set(struct quota *quota, const struct quota_field *field, uint64_t by
     memcpy((uint8_t *)quota + field->offset, &bytes, sizeof bytes);
 }
 
-static struct quota_verdict refusal(uint64_t retry_ms, bool is_exact, const char *reason)
-{
-    struct quota_verdict verdict = {(uint32_t)u64_min(retry_ms, RETRY_MS_MAX), is_exact, ""};
-
-    (void)snprintf(verdict.text, sizeof verdict.text, "quota: %s; retry in %u s", reason,
-                   (verdict.retry_ms + 999) / 1000);
-    return verdict;
-}
-
 uint64_t quota_largest_bytes(const struct quota_view *view)
 {
     return view->daily_bytes > 0 ? u64_minus(view->burst_bytes / 2, BATCH_OVERHEAD_BYTES)
                                  : UINT64_MAX;
 }
 
-static struct quota_verdict judge_rate(const struct quota_view *view,
-                                       const struct quota_request *request)
+static struct verdict judge_rate(const struct quota_view *view, const struct quota_request *request)
 {
     const double bytes_per_us = (double)view->daily_bytes / (double)DAY_US;
     const double regained = (double)u64_minus(request->now_us, view->at_us) * bytes_per_us;
@@ -69,28 +58,32 @@ static struct quota_verdict judge_rate(const struct quota_view *view,
         u64_minus(used + request->unordered_bytes +
                       request->unordered_batches * BATCH_OVERHEAD_BYTES + request->bytes,
                   quota_largest_bytes(view));
-    char reason[96];
 
-    if (excess == 0) return (struct quota_verdict){0};
-    (void)snprintf(reason, sizeof reason,
-                   "this member may order %" PRIu64 " bytes a day in the namespace",
-                   view->daily_bytes);
-    return refusal((uint64_t)((double)excess / bytes_per_us / 1000) + 1, true, reason);
+    if (excess == 0) return VERDICT_ADMITTED;
+    const uint64_t retry_ms =
+        u64_min((uint64_t)((double)excess / bytes_per_us / 1000) + 1, RETRY_MS_MAX);
+    return verdict_retry(
+        request->delayed_ms + retry_ms <= VERDICT_DELAY_MS_MAX ? VERDICT_DELAY : VERDICT_QUOTA,
+        (uint32_t)retry_ms, "quota: this member may order %" PRIu64 " bytes a day in the namespace",
+        view->daily_bytes);
 }
 
-struct quota_verdict quota_judge(const struct quota_view *view, const struct quota_request *request)
+struct verdict quota_judge(const struct quota_view *view, const struct quota_request *request)
 {
     switch (view->state) {
     case QUOTA_FULL:
-        return refusal(RETRY_MS_UNKNOWN, false,
-                       "this member holds as many bytes for the namespace's rollup as it may");
+        return verdict_retry(
+            VERDICT_QUOTA, RETRY_MS_UNKNOWN,
+            "quota: this member holds as many bytes for the namespace's rollup as it may");
     case QUOTA_SPENT:
-        return refusal(RETRY_MS_UNKNOWN, false, "the namespace's fee budget is spent");
+        return verdict_retry(VERDICT_QUOTA, RETRY_MS_UNKNOWN,
+                             "quota: the namespace's fee budget is spent");
     case QUOTA_CLOSED:
-        return refusal(RETRY_MS_UNKNOWN, false,
-                       "the namespace is over its held bytes or its fee budget at other members");
+        return verdict_retry(
+            VERDICT_QUOTA, RETRY_MS_UNKNOWN,
+            "quota: the namespace is over its held bytes or its fee budget at other members");
     case QUOTA_OPEN:
         break;
     }
-    return view->daily_bytes > 0 ? judge_rate(view, request) : (struct quota_verdict){0};
+    return view->daily_bytes > 0 ? judge_rate(view, request) : VERDICT_ADMITTED;
 }

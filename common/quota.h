@@ -6,6 +6,7 @@
 #define COMMON_QUOTA_H
 
 #include "common/format/format.h"
+#include "common/verdict.h"
 
 /* The largest batch fits into the three quarters of a burst that its author may propose. */
 #define QUOTA_BURST_BYTES_MIN (640u * 1024u)
@@ -64,14 +65,10 @@ struct quota_request {
     uint64_t unordered_bytes; /* admitted here, */
     uint64_t unordered_batches;
     uint64_t now_us;
+    uint64_t delayed_ms; /* so far */
 };
 
-struct quota_verdict {
-    uint32_t retry_ms; /* 0: admitted */
-    bool is_exact;     /* it will be admitted then, unless others come first */
-    char text[128];    /* the reason and the retry time */
-};
-struct quota_verdict quota_judge(const struct quota_view *view,
-                                 const struct quota_request *request);
+/* VERDICT_QUOTA. A short wait is VERDICT_DELAY instead, which slows a stream down to the quota. */
+struct verdict quota_judge(const struct quota_view *view, const struct quota_request *request);
 
 #endif

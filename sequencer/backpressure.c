@@ -1,7 +1,6 @@
 #include "sequencer/backpressure.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
@@ -193,12 +192,11 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
 
 /* Deposits wait behind the guest's runs, so those get only half of the backlog's levels, and all that DAL's latency adds. By default
  * that is about twice what is on its way to L1 for a guest at full pace. */
-static struct pressure_verdict judge_runs(const struct backpressure *backpressure,
-                                          const struct pressure_view *view,
-                                          struct backpressure_load load)
+static struct verdict judge_runs(const struct backpressure *backpressure,
+                                 const struct pressure_view *view,
+                                 struct backpressure_load load)
 {
-    if (load.messages == 0 || view->limit_bytes == 0)
-        return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    if (load.messages == 0 || view->limit_bytes == 0) return VERDICT_ADMITTED;
     const uint64_t levels = u64_max(
         u64_minus(view->limit_bytes / view->level_bytes, backpressure->backlog_levels / 2), 1);
     const uint64_t limit = levels * PVM_REBOOTS_MAX;
@@ -206,18 +204,13 @@ static struct pressure_verdict judge_runs(const struct backpressure *backpressur
     /* A list leaves room for shorter ones, but fits a backlog that is half empty. */
     const uint64_t needed = u64_min(2 * (uint64_t)load.messages - 1, limit / 2);
 
-    if (used + needed <= limit) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    if (used + needed <= limit) return VERDICT_ADMITTED;
     const uint64_t wait_ms =
         u64_minus(load.runs + needed, limit) * (view->level_us / 1000) / PVM_REBOOTS_MAX;
-    struct pressure_verdict verdict = {
-        .action = PRESSURE_REFUSE_BACKLOG,
-        .retry_ms = (uint32_t)u64_min(u64_max(wait_ms, GUEST_RETRY_MS_MIN), GUEST_RETRY_MS_MAX)};
-
-    (void)snprintf(verdict.text, sizeof verdict.text,
-                   "rollup backlog: the guest would need more than %" PRIu64
-                   " L1 levels to catch up; retry in %u s",
-                   levels, (verdict.retry_ms + 999) / 1000);
-    return verdict;
+    return verdict_retry(
+        VERDICT_BACKLOG,
+        (uint32_t)u64_min(u64_max(wait_ms, GUEST_RETRY_MS_MIN), GUEST_RETRY_MS_MAX),
+        "rollup backlog: the guest would need more than %" PRIu64 " L1 levels to catch up", levels);
 }
 
 static struct pressure_view view_of(const struct backpressure *backpressure, bool is_paid)
@@ -229,10 +222,10 @@ static struct pressure_view view_of(const struct backpressure *backpressure, boo
 }
 
 /* Reserves the bytes and messages, and charges the share, if it admits them. */
-static struct pressure_verdict judge(struct backpressure *backpressure,
-                                     struct forwarded *forwarded,
-                                     struct backpressure_load load,
-                                     bool is_stale)
+static struct verdict judge(struct backpressure *backpressure,
+                            struct forwarded *forwarded,
+                            struct backpressure_load load,
+                            bool is_stale)
 {
     const uint64_t now_us = now_us_of(backpressure);
     const size_t bytes = forwarded->bytes;
@@ -243,17 +236,17 @@ static struct pressure_verdict judge(struct backpressure *backpressure,
     view.is_stale = is_stale;
     const struct pressure_request request = {.bytes = bytes,
                                              .unordered_bytes = backpressure->reserved_bytes};
-    struct pressure_verdict verdict = pressure_judge(&view, &request);
-    if (verdict.action == PRESSURE_ADMIT) verdict = judge_runs(backpressure, &view, load);
-    backpressure->refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
-    backpressure->refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
-    if (verdict.action == PRESSURE_ADMIT && forwarded->share_cost > 0) {
+    struct verdict verdict = pressure_judge(&view, &request);
+    if (verdict.reason == VERDICT_ADMIT) verdict = judge_runs(backpressure, &view, load);
+    backpressure->refused_backlog += verdict.reason == VERDICT_BACKLOG;
+    backpressure->refused_budget += verdict.reason == VERDICT_BUDGET;
+    if (verdict.reason == VERDICT_ADMIT && forwarded->share_cost > 0) {
         forwarded->share_cost += 1000 * pressure_level_increase(backpressure->pressure, &request);
         verdict = shares_take(backpressure->shares, &forwarded->submission.sender.address,
                               forwarded->share_cost, clock_now_us());
-        backpressure->refused_share += verdict.action != PRESSURE_ADMIT;
+        backpressure->refused_share += verdict.reason != VERDICT_ADMIT;
     }
-    if (verdict.action == PRESSURE_ADMIT) {
+    if (verdict.reason == VERDICT_ADMIT) {
         backpressure->reserved_bytes += bytes;
         backpressure->reserved_messages += load.messages;
         backpressure->reserved_us = now_us;
@@ -280,8 +273,8 @@ void backpressure_submit(struct backpressure *backpressure,
 
         if (backpressure->shares != NULL && submission->sender.is_remote && !load.is_paid)
             admitted.share_cost = shares_cost(backpressure->mode, transaction.len, load.messages);
-        const struct pressure_verdict verdict = judge(backpressure, &admitted, load, is_stale);
-        if (verdict.action != PRESSURE_ADMIT) {
+        const struct verdict verdict = judge(backpressure, &admitted, load, is_stale);
+        if (verdict.reason != VERDICT_ADMIT) {
             submission_end_busy(submission, verdict.text, verdict.retry_ms);
             return;
         }

@@ -1,7 +1,5 @@
 #include "sequencer/shares.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 /* The parts of the budget for one address, and for all. The rest is for certificates and for the operator's own programs. */
@@ -64,15 +62,12 @@ uint64_t shares_cost(enum config_mode mode, size_t bytes, uint32_t messages)
            bytes * (mode == CONFIG_MODE_INBOX ? INBOX_BYTE_COST : OTHER_BYTE_COST);
 }
 
-static struct pressure_verdict refusal(const char *whose, uint64_t wait_ns)
+static struct verdict refusal(const char *whose, uint64_t wait_ns)
 {
     const uint64_t wait_s = wait_ns * SAVED_S / SECOND_NS + 1;
-    struct pressure_verdict verdict = {PRESSURE_REFUSE_BUDGET,
-                                       (uint32_t)u64_min(wait_s * 1000, UINT32_MAX), ""};
 
-    (void)snprintf(verdict.text, sizeof verdict.text,
-                   "fee budget: the share of %s is spent; retry in %" PRIu64 " s", whose, wait_s);
-    return verdict;
+    return verdict_retry(VERDICT_SHARE, (uint32_t)u64_min(wait_s * 1000, UINT32_MAX),
+                         "fee budget: the share of %s is spent", whose);
 }
 
 /* A household gets many /64s of IPv6, so a share is for a /48. These two bytes of an IPv4 address are zero. */
@@ -84,10 +79,10 @@ static struct rate_address owner_of(const struct rate_address *address)
     return owner;
 }
 
-struct pressure_verdict shares_take(struct shares *shares,
-                                    const struct rate_address *sender,
-                                    uint64_t cost,
-                                    uint64_t now_us)
+struct verdict shares_take(struct shares *shares,
+                           const struct rate_address *sender,
+                           uint64_t cost,
+                           uint64_t now_us)
 {
     const struct rate_address owner = owner_of(sender), *address = &owner;
     const uint64_t now_ns = slow_ns(now_us);
@@ -106,7 +101,7 @@ struct pressure_verdict shares_take(struct shares *shares,
     if (wait_ns > 0) return refusal("all remote clients", wait_ns);
     rate_table_take(shares->addresses, address, &(struct rate_cost){.bytes = own_cost}, now_ns);
     rate_bucket_take(&shares->all, &shares->all_rates, &(struct rate_cost){.bytes = cost}, now_ns);
-    return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    return VERDICT_ADMITTED;
 }
 
 void shares_give_back(struct shares *shares,

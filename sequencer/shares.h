@@ -15,10 +15,10 @@ void shares_free(struct shares *shares);        /* NULL is fine */
 uint64_t shares_cost(enum config_mode mode, size_t bytes, uint32_t messages);
 
 /* Charges the address if it admits the transaction. */
-struct pressure_verdict shares_take(struct shares *shares,
-                                    const struct rate_address *sender,
-                                    uint64_t cost,
-                                    uint64_t now_us);
+struct verdict shares_take(struct shares *shares,
+                           const struct rate_address *sender,
+                           uint64_t cost,
+                           uint64_t now_us);
 
 /* For a transaction that no member took. */
 void shares_give_back(struct shares *shares,

@@ -458,16 +458,10 @@ const char *pressure_unready(const struct pressure *pressure, uint64_t now_us)
 
 /* ---- deciding -------------------------------------------------------------------------------- */
 
-static struct pressure_verdict refusal(enum pressure_action action,
-                                       uint64_t retry_ms,
-                                       const char *reason)
+static struct verdict refuse_backlog(uint64_t retry_ms, const char *cause)
 {
-    struct pressure_verdict verdict = {action, (uint32_t)u64_max(retry_ms, RETRY_MS_MIN), ""};
-
-    (void)snprintf(verdict.text, sizeof verdict.text, "%s: %s; retry in %" PRIu64 " s",
-                   action == PRESSURE_REFUSE_BUDGET ? "fee budget" : "rollup backlog", reason,
-                   divide_up(verdict.retry_ms, 1000));
-    return verdict;
+    return verdict_retry(VERDICT_BACKLOG, (uint32_t)u64_max(retry_ms, RETRY_MS_MIN),
+                         "rollup backlog: %s", cause);
 }
 
 /* A submission may take three quarters of the free space, so large ones leave room for small ones. */
@@ -476,9 +470,9 @@ static uint64_t largest_bytes(uint64_t limit, uint64_t backlog)
     return u64_max(u64_minus(limit, backlog) / 4 * 3, backlog == 0 ? TRANSACTION_BYTES_MAX : 0);
 }
 
-static struct pressure_verdict refuse_full(const struct pressure_view *view,
-                                           uint64_t backlog,
-                                           uint64_t bytes)
+static struct verdict refuse_full(const struct pressure_view *view,
+                                  uint64_t backlog,
+                                  uint64_t bytes)
 {
     const uint64_t excess = u64_min(backlog, u64_minus(backlog + bytes / 3 * 4, view->limit_bytes));
     const uint64_t retry_ms = (excess / view->level_bytes + 1) * view->level_us / 1000;
@@ -489,19 +483,19 @@ static struct pressure_verdict refuse_full(const struct pressure_view *view,
         (void)snprintf(reason, sizeof reason, "send at most %" PRIu64 " bytes in one message",
                        largest);
     else if (view->is_assumed) /* the first answer may come at any moment */
-        return refusal(PRESSURE_REFUSE_BACKLOG, 0, ASSUMED_REASON);
+        return refuse_backlog(0, ASSUMED_REASON);
     else if (view->is_stale)
         (void)snprintf(reason, sizeof reason, STALE_REASON);
     else
         (void)snprintf(reason, sizeof reason,
                        "%" PRIu64 " of %" PRIu64 " bytes used, too full for %u more", backlog,
                        view->limit_bytes, (unsigned)bytes);
-    return refusal(PRESSURE_REFUSE_BACKLOG, u64_min(retry_ms, BACKLOG_RETRY_MS_MAX), reason);
+    return refuse_backlog(u64_min(retry_ms, BACKLOG_RETRY_MS_MAX), reason);
 }
 
 /* For a submission that fits, unless other members admit at the same time. */
-static struct pressure_verdict take_turns(const struct pressure_view *view,
-                                          const struct pressure_request *request)
+static struct verdict take_turns(const struct pressure_view *view,
+                                 const struct pressure_request *request)
 {
     const uint64_t free_bytes = u64_minus(view->limit_bytes, view->backlog_bytes);
     const uint64_t share = u64_max(free_bytes / 3, INBOX_OPERATION_BYTES_MAX) / request->members;
@@ -511,34 +505,33 @@ static struct pressure_verdict take_turns(const struct pressure_view *view,
 
     if (bytes <= share ||
         (phase_ms < TURN_OPEN_MS && bytes <= largest_bytes(view->limit_bytes, view->backlog_bytes)))
-        return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+        return VERDICT_ADMITTED;
     const uint64_t wait_ms = request->bytes <= share ? RECHECK_MS : cycle_ms - phase_ms;
-    if (request->delayed_ms + wait_ms <= PRESSURE_DELAY_MS_MAX)
-        return (struct pressure_verdict){.action = PRESSURE_DELAY, .retry_ms = (uint32_t)wait_ms};
+    if (request->delayed_ms + wait_ms <= VERDICT_DELAY_MS_MAX)
+        return (struct verdict){.reason = VERDICT_DELAY, .retry_ms = (uint32_t)wait_ms};
     /* A client that returns early is delayed until the turn; one that returns late misses it. */
-    return refusal(PRESSURE_REFUSE_BACKLOG, u64_minus(wait_ms, PRESSURE_DELAY_MS_MAX / 2),
-                   "over this member's share of the free space");
+    return refuse_backlog(u64_minus(wait_ms, VERDICT_DELAY_MS_MAX / 2),
+                          "over this member's share of the free space");
 }
 
-struct pressure_verdict pressure_judge(const struct pressure_view *view,
-                                       const struct pressure_request *request)
+struct verdict pressure_judge(const struct pressure_view *view,
+                              const struct pressure_request *request)
 {
     const uint64_t backlog =
         view->backlog_bytes + (request->members == 0 ? request->unordered_bytes : 0);
 
     CHECK(request->members == 0 || request->self < request->members);
-    if (view->budget_wait_us > 0) {
-        char reason[64];
-        (void)snprintf(reason, sizeof reason, "the %" PRIu64 " tez for 24 hours are spent",
-                       view->budget_mutez / 1000000u);
-        return refusal(PRESSURE_REFUSE_BUDGET, divide_up(view->budget_wait_us, 1000), reason);
-    }
+    if (view->budget_wait_us > 0)
+        return verdict_retry(VERDICT_BUDGET,
+                             (uint32_t)u64_max(divide_up(view->budget_wait_us, 1000), RETRY_MS_MIN),
+                             "fee budget: the %" PRIu64 " tez for 24 hours are spent",
+                             view->budget_mutez / 1000000u);
     if (view->pace_wait_us > 0)
-        return refusal(PRESSURE_REFUSE_BACKLOG,
-                       u64_min(view->pace_wait_us / 1000, BACKLOG_RETRY_MS_MAX),
-                       view->is_stale ? STALE_REASON : "the rollup finishes less than is ordered");
+        return refuse_backlog(u64_min(view->pace_wait_us / 1000, BACKLOG_RETRY_MS_MAX),
+                              view->is_stale ? STALE_REASON
+                                             : "the rollup finishes less than is ordered");
     if (view->limit_bytes > 0 && request->bytes > largest_bytes(view->limit_bytes, backlog))
         return refuse_full(view, backlog, request->bytes);
     if (view->limit_bytes > 0 && request->members > 0) return take_turns(view, request);
-    return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    return VERDICT_ADMITTED;
 }

@@ -18,6 +18,7 @@
 #define COMMON_ROLLUP_PRESSURE_H
 
 #include "common/tezos/tezos.h"
+#include "common/verdict.h"
 
 /* Defaults and help of the flags that both programs have. */
 #define PRESSURE_LEVELS_DEFAULT "14"
@@ -28,11 +29,6 @@
 #define PRESSURE_BUDGET_HELP                                                                     \
     "refuse submissions when estimated L1 fees of the last 24 hours reach this many tez; 0: no " \
     "limit"
-
-/* The longest that a member delays a submission. Clients time out after 10 s. */
-#define PRESSURE_DELAY_MS_MAX 5000u
-
-#define PRESSURE_TEXT_BYTES   128u
 
 struct pressure_options {
     uint32_t backlog_levels; /* 0: no limit */
@@ -141,20 +137,9 @@ struct pressure_request {
     uint64_t delayed_ms; /* so far */
 };
 
-enum pressure_action {
-    PRESSURE_ADMIT,
-    PRESSURE_DELAY, /* judge it again after `retry_ms` */
-    PRESSURE_REFUSE_BACKLOG,
-    PRESSURE_REFUSE_BUDGET,
-};
-
-struct pressure_verdict {
-    enum pressure_action action;
-    uint32_t retry_ms;
-    char text[PRESSURE_TEXT_BYTES]; /* of a refusal: the reason and the retry time */
-};
-struct pressure_verdict pressure_judge(const struct pressure_view *view,
-                                       const struct pressure_request *request);
+/* VERDICT_BACKLOG or VERDICT_BUDGET; or VERDICT_DELAY, until `retry_ms` and without a text. */
+struct verdict pressure_judge(const struct pressure_view *view,
+                              const struct pressure_request *request);
 
 /* In mutez: what a submission adds to the fees that are paid once a level, for a certificate or for DAL slots. */
 uint64_t pressure_level_increase(const struct pressure *pressure,

@@ -10,16 +10,15 @@
 #define FIRST_ANSWER_MS_MAX  2000u
 #define FIRST_ANSWER_POLL_MS 20u
 
-static struct pressure_verdict judge_pressure(const struct submit *submit,
-                                              uint64_t bytes,
-                                              uint64_t delayed_ms)
+static struct verdict judge_pressure(const struct submit *submit,
+                                     uint64_t bytes,
+                                     uint64_t delayed_ms)
 {
     const struct api_pressure *pressure = &call_chain(submit->call)->pressure;
 
-    if (pressure->members == 0) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    if (pressure->members == 0) return VERDICT_ADMITTED;
     if (pressure->view.awaits_answer && delayed_ms < FIRST_ANSWER_MS_MAX)
-        return (struct pressure_verdict){.action = PRESSURE_DELAY,
-                                         .retry_ms = FIRST_ANSWER_POLL_MS};
+        return (struct verdict){.reason = VERDICT_DELAY, .retry_ms = FIRST_ANSWER_POLL_MS};
     const struct pressure_request request = {
         .bytes = bytes,
         .unordered_bytes = intake_unordered_bytes(call_intake(submit->call)),
@@ -31,48 +30,36 @@ static struct pressure_verdict judge_pressure(const struct submit *submit,
     return pressure_judge(&pressure->view, &request);
 }
 
-/* A short wait delays the message, which slows a stream down to the quota. */
-static struct pressure_verdict judge_quota(const struct submit *submit,
-                                           uint64_t bytes,
-                                           uint64_t delayed_ms)
+static struct verdict judge_quota(const struct submit *submit, uint64_t bytes, uint64_t delayed_ms)
 {
     const struct quota_request request = {
         .bytes = bytes,
         .unordered_bytes = intake_unordered_bytes(call_intake(submit->call)),
         .unordered_batches = intake_unordered_batches(call_intake(submit->call)),
         .now_us = submit->call->api->now_us,
+        .delayed_ms = delayed_ms,
     };
-    const struct quota_verdict quota = quota_judge(&call_chain(submit->call)->quota, &request);
-    struct pressure_verdict verdict = {.action = PRESSURE_ADMIT, .retry_ms = quota.retry_ms};
-
-    if (quota.retry_ms == 0) return verdict;
-    verdict.action = quota.is_exact && delayed_ms + quota.retry_ms <= PRESSURE_DELAY_MS_MAX
-                         ? PRESSURE_DELAY
-                         : PRESSURE_REFUSE_BACKLOG;
-    (void)snprintf(verdict.text, sizeof verdict.text, "%s", quota.text);
-    return verdict;
+    return quota_judge(&call_chain(submit->call)->quota, &request);
 }
 
 /* It never delays: behind a delayed message, a stream's others would wait unseen for many seconds. */
-static struct pressure_verdict judge_throttle(const struct submit *submit, uint64_t bytes)
+static struct verdict judge_throttle(const struct submit *submit, uint64_t bytes)
 {
     const uint32_t wait_ms =
         intake_throttle_ms(call_intake(submit->call), bytes, submit->call->api->now_us);
 
-    if (wait_ms == 0) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
-    return (struct pressure_verdict){.action = PRESSURE_REFUSE_BACKLOG,
-                                     .retry_ms = wait_ms,
-                                     .text =
-                                         "overload: the links between the members carry no more"};
+    if (wait_ms == 0) return VERDICT_ADMITTED;
+    return (struct verdict){VERDICT_THROTTLE, wait_ms,
+                            "overload: the links between the members carry no more"};
 }
 
 static bool refuse(const struct submit *submit, struct refusal *refusal, const char *text)
 {
     if (submit_is_unary(submit))
-        (void)snprintf(refusal->text, sizeof refusal->text, "%s", text);
+        (void)snprintf(refusal->text, sizeof refusal->text, "%.160s", text);
     else
         (void)snprintf(refusal->text, sizeof refusal->text,
-                       "%s; the stream's first %" PRIu64 " transactions were taken", text,
+                       "%.160s; the stream's first %" PRIu64 " transactions were taken", text,
                        submit->accepted);
     return false;
 }
@@ -98,7 +85,7 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
         return refuse(submit, refusal, ANSWER_REPLACED);
     }
     if (bytes > largest) {
-        char text[PRESSURE_TEXT_BYTES];
+        char text[64];
 
         (void)snprintf(text, sizeof text, "quota: send at most %" PRIu64 " bytes in one message",
                        largest);
@@ -108,25 +95,23 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
     }
     if (submit->judged_us == 0) submit->judged_us = api->now_us;
     const uint64_t delayed_ms = (api->now_us - submit->judged_us) / 1000u;
-    struct pressure_verdict verdict = judge_pressure(submit, bytes, delayed_ms);
+    struct verdict verdict = judge_pressure(submit, bytes, delayed_ms);
 
-    api->counters.refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
-    api->counters.refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
     /* The client sees the text of a delay only if there is no memory left to hold its message. */
-    if (verdict.action == PRESSURE_DELAY)
-        (void)snprintf(verdict.text, sizeof verdict.text,
-                       "rollup backlog: too many submissions are waiting");
-    if (verdict.action == PRESSURE_ADMIT) {
-        verdict = judge_quota(submit, bytes, delayed_ms);
-        if (verdict.action == PRESSURE_REFUSE_BACKLOG) count_quota_refusal(submit);
-    }
-    if (verdict.action == PRESSURE_ADMIT) verdict = judge_throttle(submit, bytes);
-    if (verdict.action == PRESSURE_ADMIT) {
+    if (verdict.reason == VERDICT_DELAY)
+        verdict = verdict_make(VERDICT_DELAY, verdict.retry_ms,
+                               "rollup backlog: too many submissions are waiting");
+    if (verdict.reason == VERDICT_ADMIT) verdict = judge_quota(submit, bytes, delayed_ms);
+    if (verdict.reason == VERDICT_ADMIT) verdict = judge_throttle(submit, bytes);
+    api->counters.refused_backlog += verdict.reason == VERDICT_BACKLOG;
+    api->counters.refused_budget += verdict.reason == VERDICT_BUDGET;
+    if (verdict.reason == VERDICT_QUOTA) count_quota_refusal(submit);
+    if (verdict.reason == VERDICT_ADMIT) {
         submit->judged_us = 0;
         return true;
     }
     *refusal = (struct refusal){.code = GRPC_STATUS_RESOURCE_EXHAUSTED,
                                 .retry_ms = verdict.retry_ms,
-                                .pressure = verdict.action};
+                                .verdict = verdict.reason};
     return refuse(submit, refusal, verdict.text);
 }

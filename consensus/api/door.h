@@ -26,8 +26,8 @@ struct refusal {
     char text[TEXT_BYTES];
     bool is_access; /* `reason` is set: the door refused it */
     enum api_refusal reason;
-    uint32_t retry_ms;             /* over a limit: try again after; else 0 */
-    enum pressure_action pressure; /* PRESSURE_ADMIT unless backpressure refused it */
+    uint32_t retry_ms;           /* over a limit: try again after; else 0 */
+    enum verdict_reason verdict; /* VERDICT_ADMIT unless backpressure_admit refused it */
 };
 
 struct api_door;

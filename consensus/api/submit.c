@@ -153,8 +153,8 @@ static bool slow_down(struct submit *submit,
 {
     struct api *api = submit->call->api;
     const bool is_limited =
-        refusal->pressure == PRESSURE_ADMIT && refusal->retry_ms > 0 && !submit_is_unary(submit);
-    if (!is_limited && refusal->pressure != PRESSURE_DELAY) return false;
+        refusal->verdict == VERDICT_ADMIT && refusal->retry_ms > 0 && !submit_is_unary(submit);
+    if (!is_limited && refusal->verdict != VERDICT_DELAY) return false;
     if (!hold(submit, message)) return false;
     api->counters.slowed += is_limited;
     submit->resume_us = api->now_us + (uint64_t)refusal->retry_ms * 1000u;

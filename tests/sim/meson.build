@@ -38,6 +38,7 @@ sim_sources = files(
   'votes.c',
   'world.c',
   '../../common/quota.c',
+  '../../common/verdict.c',
   '../../consensus/worker/repairs.c',
 )
 sim_parts = static_library('sim_parts', sim_sources, proto_bond_rule, include_directories: root)

@@ -4,8 +4,8 @@
 #include "consensus/core/accounts.h"
 #include "consensus/worker/tickets.h"
 
-struct quota_verdict admit(const struct quota_view *view,
-                           const struct quota_request *request) __asm__("__wrap_quota_judge");
+struct verdict admit(const struct quota_view *view,
+                     const struct quota_request *request) __asm__("__wrap_quota_judge");
 bool propose(const struct accounts *accounts,
              const struct batch_table *batches,
              const struct batch_entry *entry) __asm__("__wrap_accounts_may_propose");
@@ -14,10 +14,10 @@ void accept_and_forget(struct tickets *tickets,
 void tell_accepted(struct tickets *tickets,
                    const struct digest *digest) __asm__("__real_tickets_accepted");
 
-struct quota_verdict admit(const struct quota_view *view, const struct quota_request *request)
+struct verdict admit(const struct quota_view *view, const struct quota_request *request)
 {
     (void)view, (void)request;
-    return (struct quota_verdict){0};
+    return VERDICT_ADMITTED;
 }
 
 bool propose(const struct accounts *accounts,

@@ -20,10 +20,10 @@ static void no_quota_admits_everything(void **state)
     (void)state;
     assert_int_equal(quota_judge(&(struct quota_view){0}, &request).retry_ms, 0);
     for (enum quota_state each = QUOTA_FULL; each <= QUOTA_CLOSED; each++) {
-        const struct quota_verdict verdict =
+        const struct verdict verdict =
             quota_judge(&(struct quota_view){.state = each}, &(struct quota_request){.bytes = 1});
 
-        assert_true(verdict.retry_ms > 0 && !verdict.is_exact);
+        assert_true(verdict.reason == VERDICT_QUOTA);
         assert_non_null(strstr(verdict.text, "; retry in 30 s"));
     }
 }
@@ -37,11 +37,13 @@ static void used_and_unordered_bytes_share_half_of_the_burst(void **state)
     view.used_bytes = MIB / 2 - 2000;
     assert_int_equal(quota_judge(&view, &request).retry_ms, 0);
     request.unordered_batches = 100;
-    const struct quota_verdict verdict = quota_judge(&view, &request);
-    assert_true(verdict.is_exact);
+    const struct verdict verdict = quota_judge(&view, &request);
+    assert_int_equal(verdict.reason, VERDICT_QUOTA);
     assert_in_range(verdict.retry_ms, 8000, 9000);
     request.now_us = 1000 * ((uint64_t)verdict.retry_ms - 10);
-    assert_true(quota_judge(&view, &request).retry_ms > 0);
+    assert_int_equal(quota_judge(&view, &request).reason, VERDICT_DELAY);
+    request.delayed_ms = VERDICT_DELAY_MS_MAX;
+    assert_int_equal(quota_judge(&view, &request).reason, VERDICT_QUOTA);
     request.now_us += 11000;
     assert_int_equal(quota_judge(&view, &request).retry_ms, 0);
 }

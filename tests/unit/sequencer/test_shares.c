@@ -26,8 +26,7 @@ static uint64_t spend(struct shares *shares, uint64_t who, size_t bytes, uint64_
     const struct rate_address address = address_of(who);
     const uint64_t cost = shares_cost(CONFIG_MODE_INBOX, bytes, 0);
 
-    return shares_take(shares, &address, cost, second * 1000000).action == PRESSURE_ADMIT ? cost
-                                                                                          : 0;
+    return shares_take(shares, &address, cost, second * 1000000).reason == VERDICT_ADMIT ? cost : 0;
 }
 
 /* Returns what the strangers spend in a day. With `has_user`, a transaction of somebody else must pass every five minutes. */

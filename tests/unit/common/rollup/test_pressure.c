@@ -99,7 +99,7 @@ static void advance(struct model *model)
     if (!model->is_node_down) pressure_note_head(model->pressure, &model->head, now_us(model));
 }
 
-static struct pressure_verdict offer(struct model *model, uint32_t member, uint64_t bytes)
+static struct verdict offer(struct model *model, uint32_t member, uint64_t bytes)
 {
     const struct pressure_view view = pressure_view(model->pressure, now_us(model));
     struct pressure_request request = {
@@ -107,8 +107,8 @@ static struct pressure_verdict offer(struct model *model, uint32_t member, uint6
 
     for (uint32_t i = 0; i < ORDER_TICKS; i++)
         request.unordered_bytes += model->admitted[i][member];
-    const struct pressure_verdict verdict = pressure_judge(&view, &request);
-    if (verdict.action == PRESSURE_ADMIT)
+    const struct verdict verdict = pressure_judge(&view, &request);
+    if (verdict.reason == VERDICT_ADMIT)
         model->admitted[model->tick % ORDER_TICKS][member] += bytes;
     return verdict;
 }
@@ -120,12 +120,12 @@ static void wait_ms(struct model *model, uint32_t ms)
 }
 
 /* One tick of 144-byte transactions to one member, with the framing of a batch. */
-static enum pressure_action offer_rate(struct model *model, uint64_t rate)
+static enum verdict_reason offer_rate(struct model *model, uint64_t rate)
 {
     const uint64_t count =
         rate * (model->tick + 1) * TICK_MS / 1000 - rate * model->tick * TICK_MS / 1000;
 
-    return count == 0 ? PRESSURE_ADMIT : offer(model, 0, count * 147 + BATCH_ID_BYTES).action;
+    return count == 0 ? VERDICT_ADMIT : offer(model, 0, count * 147 + BATCH_ID_BYTES).reason;
 }
 
 static void ordinary_traffic_is_neither_refused_nor_delayed(void **state)
@@ -145,7 +145,7 @@ static void ordinary_traffic_is_neither_refused_nor_delayed(void **state)
         struct model *model = model_new(cases[i].mode, cases[i].capacity, cases[i].latency, 7);
         model->head.is_wrapped = run % 2 == 1;
         for (; model->tick < TICKS_MAX; advance(model)) {
-            assert_int_equal(offer_rate(model, cases[i].rate), PRESSURE_ADMIT);
+            assert_int_equal(offer_rate(model, cases[i].rate), VERDICT_ADMIT);
             assert_null(pressure_unready(model->pressure, now_us(model)));
         }
         model_free(model);
@@ -164,7 +164,7 @@ static void a_flood_at_all_members_delays_nothing_beyond_17_levels(void **state)
             for (; model->tick < 40 * LEVEL_TICKS; advance(model))
                 for (uint32_t member = 0; member < members; member++)
                     for (uint32_t sent = 0; sent < 10000000; sent += sizes[i])
-                        if (offer(model, member, sizes[i]).action != PRESSURE_ADMIT) break;
+                        if (offer(model, member, sizes[i]).reason != VERDICT_ADMIT) break;
             assert_in_range(model->longest_wait, 9, 17);
             model_free(model);
         }
@@ -176,22 +176,22 @@ static void any_member_admits_a_largest_transaction_on_an_empty_backlog(void **s
     (void)state;
     for (uint32_t member = 0; member < 60; member++) {
         struct model *model = model_new(CONFIG_MODE_INBOX, KEY, 3, 60);
-        struct pressure_verdict verdict = offer(model, member, TRANSACTION_BYTES_MAX);
-        if (verdict.action == PRESSURE_REFUSE_BACKLOG) {
+        struct verdict verdict = offer(model, member, TRANSACTION_BYTES_MAX);
+        if (verdict.reason == VERDICT_BACKLOG) {
             assert_true(member > 10);
             wait_ms(model, verdict.retry_ms + 999); /* Retry-After rounds up */
             verdict = offer(model, member, TRANSACTION_BYTES_MAX);
         }
-        if (verdict.action == PRESSURE_DELAY) {
+        if (verdict.reason == VERDICT_DELAY) {
             wait_ms(model, verdict.retry_ms);
             verdict = offer(model, member, TRANSACTION_BYTES_MAX);
         }
-        assert_int_equal(verdict.action, PRESSURE_ADMIT);
+        assert_int_equal(verdict.reason, VERDICT_ADMIT);
         wait_ms(model, 1000);
         assert_string_equal(
             offer(model, member, TRANSACTION_BYTES_MAX).text,
             "rollup backlog: 262184 of 456498 bytes used, too full for 262144 more; retry in 30 s");
-        assert_int_equal(offer(model, member, 144).action, PRESSURE_ADMIT);
+        assert_int_equal(offer(model, member, 144).reason, VERDICT_ADMIT);
         assert_non_null(strstr(offer(model, member, 1u << 20).text, "at most 342372 bytes"));
         for (; model->head.applied < 2; advance(model))
             assert_null(pressure_unready(model->pressure, now_us(model)));
@@ -205,7 +205,7 @@ static void the_limit_rises_with_the_measured_capacity(void **state)
 
     (void)state;
     for (; model->tick < TICKS_MAX; advance(model))
-        assert_true(offer_rate(model, 180) == PRESSURE_ADMIT || model->tick < 10 * LEVEL_TICKS);
+        assert_true(offer_rate(model, 180) == VERDICT_ADMIT || model->tick < 10 * LEVEL_TICKS);
     assert_in_range(pressure_view(model->pressure, now_us(model)).level_bytes, 4 * KEY, 6 * KEY);
     model_free(model);
 }
@@ -246,7 +246,7 @@ static uint32_t offer_for_levels(struct model *model, uint32_t levels)
     uint32_t admitted = 0;
 
     for (uint32_t i = 0; i < levels * LEVEL_TICKS; i++, advance(model))
-        admitted += offer(model, 0, 20).action == PRESSURE_ADMIT;
+        admitted += offer(model, 0, 20).reason == VERDICT_ADMIT;
     return admitted;
 }
 
@@ -325,7 +325,7 @@ static void a_guest_is_behind_while_the_cursor_is_ahead_of_the_index(void **stat
     assert_false(head.is_guest_behind);
 }
 
-static struct pressure_verdict judge_at(const struct pressure *pressure, uint64_t at_us)
+static struct verdict judge_at(const struct pressure *pressure, uint64_t at_us)
 {
     const struct pressure_view view = pressure_view(pressure, at_us);
 
@@ -340,16 +340,16 @@ static void the_budget_covers_the_last_24_hours(void **state)
     pressure_note_head(pressure, &(struct pressure_head){.applied = 1, .format = 2}, 0);
     pressure_note_ordered(pressure, 1, 3000000, 0); /* history, while catching up */
     pressure_note_ordered(pressure, 2, 1500000, HOUR_US);
-    assert_int_equal(judge_at(pressure, HOUR_US).action, PRESSURE_ADMIT);
+    assert_int_equal(judge_at(pressure, HOUR_US).reason, VERDICT_ADMIT);
     pressure_note_ordered(pressure, 3, 500000, 5 * HOUR_US);
-    const struct pressure_verdict verdict = judge_at(pressure, 5 * HOUR_US);
+    const struct verdict verdict = judge_at(pressure, 5 * HOUR_US);
     assert_string_equal(verdict.text,
                         "fee budget: the 2 tez for 24 hours are spent; retry in 72900 s");
     const uint64_t retry_us = 5 * HOUR_US + (uint64_t)verdict.retry_ms * 1000;
-    assert_int_equal(judge_at(pressure, retry_us - 1).action, PRESSURE_REFUSE_BUDGET);
-    assert_int_equal(judge_at(pressure, retry_us).action, PRESSURE_ADMIT);
+    assert_int_equal(judge_at(pressure, retry_us - 1).reason, VERDICT_BUDGET);
+    assert_int_equal(judge_at(pressure, retry_us).reason, VERDICT_ADMIT);
     pressure_note_posted(pressure, 2000000, retry_us);
-    assert_int_equal(judge_at(pressure, retry_us).action, PRESSURE_REFUSE_BUDGET);
+    assert_int_equal(judge_at(pressure, retry_us).reason, VERDICT_BUDGET);
     pressure_free(pressure);
 }
 
@@ -385,7 +385,7 @@ static void a_long_backlog_counts_from_the_first_head(void **state)
     for (uint64_t applied = 0; applied <= 100000; applied += 10000) {
         pressure_note_head(pressure, &(struct pressure_head){.applied = applied, .format = 2}, 0);
         assert_int_equal(pressure_view(pressure, 0).backlog_bytes, (100000 - applied) * 100);
-        assert_int_equal(judge_at(pressure, 0).action == PRESSURE_ADMIT, applied == 100000);
+        assert_int_equal(judge_at(pressure, 0).reason == VERDICT_ADMIT, applied == 100000);
     }
     pressure_free(pressure);
 }
@@ -404,9 +404,9 @@ static void no_limit_is_off_before_the_first_head(void **state)
         struct pressure *pressure = pressure_new(&cases[i].options);
 
         pressure_note_ordered(pressure, 1, cases[i].limit_bytes - 1000, 0);
-        assert_int_equal(judge_at(pressure, 0).action, PRESSURE_ADMIT);
+        assert_int_equal(judge_at(pressure, 0).reason, VERDICT_ADMIT);
         pressure_note_ordered(pressure, 2, 1000, 0);
-        assert_int_equal(judge_at(pressure, 0).action, PRESSURE_REFUSE_BACKLOG);
+        assert_int_equal(judge_at(pressure, 0).reason, VERDICT_BACKLOG);
         pressure_free(pressure);
     }
 }
