@@ -1,8 +1,9 @@
 #include "sequencer/admission_check.h"
 
 #include <search.h>
-#include <stdio.h>
 #include <stdlib.h>
+
+#include "common/http/http.h"
 
 /* Checks that have taken a state. Enough to keep all threads busy for a long turn of the loop, and few enough that those states
  * are recent and hold little memory. */
@@ -11,58 +12,34 @@
 /* Of those, for one signer. Its trials run one at a time, so more would only wait with older states. */
 #define SIGNER_STARTED_MAX 8u
 
-struct pending {
-    STAILQ_ENTRY(pending) link;
-    struct admission *admission;
-    struct queue *queue;
-    uint32_t client;
-    admission_done *done;
-    void *context;
-
-    /* From its start on. */
-    struct query *query; /* NULL: the kernel is not asked */
-    bool is_running;
-    bool is_call;
-    bool has_fees;
-    struct wallet_call call; /* a view of `transaction` */
-    const char *obstacle;    /* that the call had then */
-    uint64_t settled;        /* in_flight_settled then */
-    bool is_stale;           /* the state was catching up then */
-    struct trial *trial;
-
-    size_t len;
-    uint8_t transaction[];
-};
+_Static_assert(sizeof VERDICT_ADMITTED.text >= 3 * OUTCOME_REASON_BYTES_MAX + 160, "a reason fits");
 
 /* One sender's open checks. It exists while it has any. */
-struct queue {
+struct check_queue {
     struct sender_name name; /* first, for the tree */
     bool has_signer;
-    STAILQ_HEAD(, pending) checks;
-    struct pending *next; /* the first that has not started; or NULL */
+    STAILQ_HEAD(, check) checks;
+    struct check *next; /* the first that has not started; or NULL */
     uint32_t count;
     uint32_t started_count;
     bool has_turn;
-    STAILQ_ENTRY(queue) turn;
+    STAILQ_ENTRY(check_queue) turn;
 };
 
 struct admission {
     struct ahead *ahead;
-    void *queues;               /* a tree of <search.h> */
-    STAILQ_HEAD(, queue) turns; /* the queues whose next check may start */
+    void *queues;                     /* a tree of <search.h> */
+    STAILQ_HEAD(, check_queue) turns; /* the queues whose next check may start */
     uint32_t started_count;
     uint32_t count;
     size_t bytes;
+    uint32_t of_client[TURNS_LANES]; /* first checks, */
+    uint32_t clients;                /* and how many have any */
     bool is_advancing;
     bool is_closing;
 };
 
 static void on_ran(void *context, bool is_cancelled);
-
-static struct bytes transaction_of(const struct pending *pending)
-{
-    return (struct bytes){pending->transaction, pending->len};
-}
 
 /* ---- the result of one check ----------------------------------------------------------------- */
 
@@ -80,48 +57,47 @@ static bool find_earlier_run(struct check *check, const struct ahead *ahead, str
 }
 
 /* `own_reason` replaces the kernel's, unless it is NULL. */
-static void refuse(struct check *check,
-                   const struct query *query,
-                   const struct outcome *outcome,
-                   const char *own_reason)
+static void refuse(struct check *check, const struct outcome *outcome, const char *own_reason)
 {
     check->result = outcome->status == OUTCOME_DUPLICATE ? CHECK_REPEATED : CHECK_REFUSED;
-    check->preblock = query_index(query);
+    check->preblock = query_index(check->query);
     check->outcome = outcome_query_json(outcome, check->preblock);
     if (own_reason != NULL) json_object_set_new(check->outcome, "reason", json_string(own_reason));
+    if (check->result == CHECK_REPEATED) return;
     const char *reason = json_string_value(json_object_get(check->outcome, "reason"));
     const bool fits = reason != NULL && strlen(reason) <= (size_t)3 * OUTCOME_REASON_BYTES_MAX;
-    (void)snprintf(check->text, sizeof check->text,
-                   "the admission check refuses the transaction (%s)%s%s%s",
-                   outcome_cause_name(outcome->cause), fits ? ": " : "", fits ? reason : "",
-                   outcome->cause == OUTCOME_CAUSE_EXPIRED ? CHECK_EXPIRED_ADVICE : "");
+    check->verdict =
+        verdict_make(VERDICT_INVALID, 0, "the admission check refuses the transaction (%s)%s%s%s",
+                     outcome_cause_name(outcome->cause), fits ? ": " : "", fits ? reason : "",
+                     outcome->cause == OUTCOME_CAUSE_EXPIRED ? CHECK_EXPIRED_ADVICE : "");
 }
 
-static void make_busy(struct check *check, const char *obstacle)
+static void make_busy(struct check *check, bool may_wait, const char *text)
 {
     check->result = CHECK_BUSY;
-    (void)snprintf(check->text, sizeof check->text, "%s", obstacle);
+    check->verdict =
+        verdict_make(may_wait ? VERDICT_DELAY : VERDICT_CHECK, CHECK_RETRY_MS, "%s", text);
 }
 
 /* The kernel would run the call now. It must still do so, and take its fee, when the call is ordered. That can take a trial. */
-static void admit_call(struct check *check, struct pending *pending, struct outcome outcome)
+static void admit_call(struct check *check, struct outcome outcome)
 {
-    const struct ahead *ahead = pending->admission->ahead;
+    const struct ahead *ahead = check->admission->ahead;
     struct in_flight *in_flight = ahead_in_flight(ahead);
 
-    if (pending->call.expires < ahead_time_ms(ahead) / 1000 + CHECK_SECONDS_LEFT_MIN) {
+    if (check->call.expires < ahead_time_ms(ahead) / 1000 + CHECK_SECONDS_LEFT_MIN) {
         outcome.status = OUTCOME_REFUSED;
         outcome.cause = OUTCOME_CAUSE_EXPIRED;
-        refuse(check, pending->query, &outcome, "the call expires in less than 30 seconds");
-    } else if (pending->has_fees && pending->trial == NULL &&
-               (pending->trial = in_flight_new_trial(in_flight, &pending->call)) != NULL) {
-        pending->is_running = true;
-        query_try(pending->query, pending->trial, on_ran, pending);
-    } else if (in_flight_add(in_flight, &pending->call, pending->has_fees, pending->trial,
+        refuse(check, &outcome, "the call expires in less than 30 seconds");
+    } else if (check->has_fees && check->trial == NULL &&
+               (check->trial = in_flight_new_trial(in_flight, &check->call)) != NULL) {
+        check->is_running = true;
+        query_try(check->query, check->trial, on_ran, check);
+    } else if (in_flight_add(in_flight, &check->call, check->has_fees, check->trial,
                              local_time_now())) {
         check->is_in_flight = true;
     } else {
-        make_busy(check, IN_FLIGHT_SENDER_WAITS);
+        make_busy(check, true, IN_FLIGHT_SENDER_WAITS);
     }
 }
 
@@ -131,42 +107,43 @@ static bool may_be_in_gap(const struct ahead *ahead, const struct outcome *outco
            (outcome->status == OUTCOME_DUPLICATE || outcome->cause == OUTCOME_CAUSE_EXPIRED);
 }
 
-static const char *find_obstacle(const struct pending *pending)
+static const char *find_obstacle(const struct check *check)
 {
-    struct in_flight *in_flight = ahead_in_flight(pending->admission->ahead);
+    struct in_flight *in_flight = ahead_in_flight(check->admission->ahead);
 
-    return pending->is_call ? in_flight_obstacle(in_flight, &pending->call, local_time_now())
-                            : NULL;
+    return check->is_call ? in_flight_obstacle(in_flight, &check->call, local_time_now()) : NULL;
 }
 
 /* For a sender's oldest check. There is no result yet if that is running afterwards. */
-static void judge(struct check *ret_check, struct pending *pending)
+static void judge(struct check *check)
 {
-    const struct ahead *ahead = pending->admission->ahead;
-    const struct bytes transaction = transaction_of(pending);
+    const struct ahead *ahead = check->admission->ahead;
+    const struct bytes transaction = check->transaction;
 
-    *ret_check = (struct check){.result = CHECK_SKIPPED};
+    check->result = CHECK_SKIPPED;
     if (ahead_features(ahead) == NULL) return;
-    const char *obstacle = pending->obstacle != NULL ? pending->obstacle : find_obstacle(pending);
+    const char *obstacle = check->obstacle != NULL ? check->obstacle : find_obstacle(check);
     if (obstacle != NULL) {
-        if (!find_earlier_run(ret_check, ahead, transaction)) make_busy(ret_check, obstacle);
+        if (!find_earlier_run(check, ahead, transaction)) make_busy(check, true, obstacle);
         return;
     }
 
-    const struct outcome *outcome = pending->query == NULL ? NULL : query_outcome(pending->query);
+    const struct outcome *outcome = check->query == NULL ? NULL : query_outcome(check->query);
     if (outcome == NULL) return;
     if (outcome->status == OUTCOME_APPLIED) {
-        ret_check->result = CHECK_ADMITTED;
-        if (pending->is_call) admit_call(ret_check, pending, *outcome);
-    } else if (!pending->is_call || outcome->cause == OUTCOME_CAUSE_SIGNATURE ||
-               !find_earlier_run(ret_check, ahead, transaction)) {
+        check->result = CHECK_ADMITTED;
+        if (check->is_call) admit_call(check, *outcome);
+    } else if (!check->is_call || outcome->cause == OUTCOME_CAUSE_SIGNATURE ||
+               !find_earlier_run(check, ahead, transaction)) {
         if (may_be_in_gap(ahead, outcome))
-            make_busy(ret_check, "this sequencer's history is incomplete, and it is replaying the "
-                                 "range in which the call may have run");
-        else if (outcome->cause != OUTCOME_CAUSE_SIGNATURE && pending->is_stale)
-            make_busy(ret_check, "this sequencer is catching up, and cannot judge the call yet");
+            make_busy(check, check->is_call,
+                      "this sequencer's history is incomplete, and it is replaying the "
+                      "range in which the call may have run");
+        /* It does not wait, because each poll would run it again and delay the state. */
+        else if (outcome->cause != OUTCOME_CAUSE_SIGNATURE && check->is_stale)
+            make_busy(check, false, "this sequencer is catching up, and cannot judge the call yet");
         else
-            refuse(ret_check, pending->query, outcome, NULL);
+            refuse(check, outcome, NULL);
     }
 }
 
@@ -179,50 +156,49 @@ static const struct outcome_features *features_with_check(const struct ahead *ah
     return features != NULL && (features->flags & OUTCOME_HAS_ADMISSION) != 0 ? features : NULL;
 }
 
-static void start(struct pending *pending)
+static void start(struct check *check)
 {
-    struct ahead *ahead = pending->admission->ahead;
+    struct ahead *ahead = check->admission->ahead;
     const struct outcome_features *features = features_with_check(ahead);
 
-    pending->settled = in_flight_settled(ahead_in_flight(ahead));
+    check->settled = in_flight_settled(ahead_in_flight(ahead));
     if (features == NULL) return;
     const struct dsn_fees *fees = &features->fees;
-    pending->has_fees = fees->call > 0 || fees->byte > 0 || fees->million_steps > 0;
-    pending->is_call = wallet_call_decode(&pending->call, transaction_of(pending)) &&
-                       outcome_features_take(features, pending->call.version);
-    pending->obstacle = find_obstacle(pending);
-    pending->is_stale = ahead_is_catching_up(ahead);
-    if (pending->obstacle == NULL)
-        pending->query =
-            ahead_query(ahead, AHEAD_FOR_ADMISSION, pending->client, transaction_of(pending));
-    pending->is_running = pending->query != NULL;
-    if (pending->is_running) query_run(pending->query, OUTCOME_MODE_ADMIT, on_ran, pending);
+    check->has_fees = fees->call > 0 || fees->byte > 0 || fees->million_steps > 0;
+    check->is_call = wallet_call_decode(&check->call, check->transaction) &&
+                     outcome_features_take(features, check->call.version);
+    check->obstacle = find_obstacle(check);
+    check->is_stale = ahead_is_catching_up(ahead);
+    if (check->obstacle == NULL)
+        check->query = ahead_query(ahead, AHEAD_FOR_ADMISSION, check->client, check->transaction);
+    check->is_running = check->query != NULL;
+    if (check->is_running) query_run(check->query, OUTCOME_MODE_ADMIT, on_ran, check);
 }
 
-static struct queue *find_queue(struct admission *admission, struct bytes transaction)
+static struct check_queue *find_queue(struct admission *admission, struct bytes transaction)
 {
     struct sender_name name = {{WALLET_SCHEMES}}; /* no signer's */
     struct wallet_call call;
     const bool has_signer = wallet_call_decode(&call, transaction);
 
     if (has_signer) name = sender_name_of(&call);
-    struct queue *const *found = tfind(&name, &admission->queues, sender_name_compare);
+    struct check_queue *const *found = tfind(&name, &admission->queues, sender_name_compare);
     if (found != NULL) return *found;
-    struct queue *queue = malloc(sizeof *queue);
+    struct check_queue *queue = malloc(sizeof *queue);
     CHECK(queue != NULL);
-    *queue = (struct queue){.name = name, .has_signer = has_signer};
+    *queue = (struct check_queue){.name = name, .has_signer = has_signer};
     STAILQ_INIT(&queue->checks);
     CHECK(tsearch(queue, &admission->queues, sender_name_compare) != NULL);
     return queue;
 }
 
-static void free_queue(struct admission *admission, struct queue *queue)
+static void free_queue(struct admission *admission, struct check_queue *queue)
 {
     tdelete(queue, &admission->queues, sender_name_compare);
     free(queue);
 }
 
-static void offer_turn(struct admission *admission, struct queue *queue)
+static void offer_turn(struct admission *admission, struct check_queue *queue)
 {
     if (queue->has_turn || queue->next == NULL ||
         (queue->has_signer && queue->started_count == SIGNER_STARTED_MAX))
@@ -231,53 +207,49 @@ static void offer_turn(struct admission *admission, struct queue *queue)
     STAILQ_INSERT_TAIL(&admission->turns, queue, turn);
 }
 
-static void end_first(struct admission *admission, struct queue *queue, struct check *check)
+static void end_first(struct admission *admission, struct check_queue *queue)
 {
-    struct pending *pending = STAILQ_FIRST(&queue->checks);
+    struct check *check = STAILQ_FIRST(&queue->checks);
 
     STAILQ_REMOVE_HEAD(&queue->checks, link);
     queue->count--;
     admission->count--;
-    admission->bytes -= pending->len;
-    pending->done(pending->context, check, transaction_of(pending));
-    trial_free(pending->trial);
-    query_close(pending->query);
-    free(pending);
+    admission->bytes -= check->transaction.len;
+    if (check->is_first && --admission->of_client[check->client % TURNS_LANES] == 0)
+        admission->clients--;
+    trial_free(check->trial);
+    query_close(check->query);
+    check->done(check);
 }
 
 /* Ends the queue's first checks, as far as they have run. It may free the queue. */
-static void end_checks(struct admission *admission, struct queue *queue)
+static void end_checks(struct admission *admission, struct check_queue *queue)
 {
-    struct check check;
-
     for (;;) {
-        struct pending *first = queue->started_count > 0 ? STAILQ_FIRST(&queue->checks) : NULL;
+        struct check *first = queue->started_count > 0 ? STAILQ_FIRST(&queue->checks) : NULL;
 
         in_flight_hold(ahead_in_flight(admission->ahead), &queue->name,
                        first != NULL ? first->settled : UINT64_MAX);
         if (first == NULL || first->is_running) break;
-        judge(&check, first);
+        judge(first);
         if (first->is_running) break;
-        /* Each poll would run a stale check again, which delays the state that it waits for. */
-        check.may_wait = check.result == CHECK_BUSY && first->is_call &&
-                         (!first->is_stale || first->obstacle != NULL);
         queue->started_count--;
         admission->started_count--;
-        end_first(admission, queue, &check);
+        end_first(admission, queue);
     }
     offer_turn(admission, queue);
     if (queue->count == 0) free_queue(admission, queue);
 }
 
 /* `changed` is the queue of a check that has run, or NULL. A `done` can add a check, which the outer call then starts. */
-static void advance(struct admission *admission, struct queue *changed)
+static void advance(struct admission *admission, struct check_queue *changed)
 {
     if (admission->is_advancing) return;
     admission->is_advancing = true;
     if (changed != NULL) end_checks(admission, changed);
     while (admission->started_count < STARTED_MAX && !STAILQ_EMPTY(&admission->turns)) {
-        struct queue *queue = STAILQ_FIRST(&admission->turns);
-        struct pending *next = queue->next;
+        struct check_queue *queue = STAILQ_FIRST(&admission->turns);
+        struct check *next = queue->next;
 
         STAILQ_REMOVE_HEAD(&admission->turns, turn);
         queue->has_turn = false;
@@ -292,10 +264,10 @@ static void advance(struct admission *admission, struct queue *changed)
 
 static void on_ran(void *context, bool is_cancelled)
 {
-    struct pending *pending = context;
+    struct check *check = context;
 
-    pending->is_running = false;
-    if (!is_cancelled) advance(pending->admission, pending->queue);
+    check->is_running = false;
+    if (!is_cancelled) advance(check->admission, check->queue);
 }
 
 struct admission *admission_open(struct ahead *ahead)
@@ -313,59 +285,57 @@ void admission_close(struct admission *admission)
     admission->is_closing = true;
     ahead_cancel_queries(admission->ahead);
     while (admission->queues != NULL) {
-        struct queue *queue = *(struct queue **)admission->queues; /* the root's */
+        struct check_queue *queue = *(struct check_queue **)admission->queues; /* the root's */
 
-        while (queue->count > 0)
-            end_first(admission, queue, &CHECK_STOPPING);
+        while (queue->count > 0) {
+            make_busy(STAILQ_FIRST(&queue->checks), false, CHECK_STOPPING_TEXT);
+            end_first(admission, queue);
+        }
         free_queue(admission, queue);
     }
     free(admission);
 }
 
-void admission_check(struct admission *admission,
-                     uint32_t client,
-                     struct bytes transaction,
-                     admission_done *done,
-                     void *context)
+static void add(struct admission *admission, struct check *check)
 {
-    if (admission->is_closing) {
-        done(context, &CHECK_STOPPING, transaction);
-        return;
-    }
-    if (admission->count == 0 && features_with_check(admission->ahead) == NULL) {
-        done(context, &(struct check){.result = CHECK_SKIPPED}, transaction);
-        return;
-    }
-    if (admission->count == CHECKS_OPEN_MAX ||
-        admission->bytes + transaction.len > CHECKS_OPEN_BYTES_MAX) {
-        done(context,
-             &(struct check){.result = CHECK_BUSY,
-                             .text = "too many transactions wait for the admission check"},
-             transaction);
-        return;
-    }
-    struct queue *queue = find_queue(admission, transaction);
-    struct pending *pending = malloc(sizeof *pending + transaction.len);
-    CHECK(pending != NULL);
-    *pending = (struct pending){.admission = admission,
-                                .queue = queue,
-                                .client = client,
-                                .done = done,
-                                .context = context,
-                                .len = transaction.len};
-    memcpy(pending->transaction, transaction.data, transaction.len);
-    STAILQ_INSERT_TAIL(&queue->checks, pending, link);
-    if (queue->next == NULL) queue->next = pending;
+    struct check_queue *queue = find_queue(admission, check->transaction);
+
+    check->admission = admission;
+    check->queue = queue;
+    STAILQ_INSERT_TAIL(&queue->checks, check, link);
+    if (queue->next == NULL) queue->next = check;
     queue->count++;
     admission->count++;
-    admission->bytes += transaction.len;
+    admission->bytes += check->transaction.len;
+    if (check->is_first && admission->of_client[check->client % TURNS_LANES]++ == 0)
+        admission->clients++;
     offer_turn(admission, queue);
     advance(admission, NULL);
 }
 
-uint32_t admission_open_checks(const struct admission *admission)
+void admission_check(struct admission *admission, struct check *check)
 {
-    return admission->count;
+    if (admission->is_closing) {
+        make_busy(check, false, CHECK_STOPPING_TEXT);
+    } else if (admission->count == 0 && features_with_check(admission->ahead) == NULL) {
+        check->result = CHECK_SKIPPED;
+    } else if (admission->count == CHECKS_OPEN_MAX ||
+               admission->bytes + check->transaction.len > CHECKS_OPEN_BYTES_MAX) {
+        make_busy(check, false, "too many transactions wait for the admission check");
+    } else {
+        add(admission, check);
+        return;
+    }
+    check->done(check);
+}
+
+struct overload_view admission_load(const struct admission *admission, uint32_t client)
+{
+    const uint32_t own = admission->of_client[client % TURNS_LANES];
+
+    return (struct overload_view){.open_checks = admission->count,
+                                  .other_checks = admission->count - own,
+                                  .other_clients = admission->clients - (own > 0)};
 }
 
 const char *check_result_name(enum check_result result)

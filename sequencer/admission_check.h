@@ -20,6 +20,9 @@
 #define CHECKS_OPEN_MAX       IN_FLIGHT_CALLS_MAX
 #define CHECKS_OPEN_BYTES_MAX ((size_t)64 << 20)
 
+#define CHECK_RETRY_MS        200u
+#define CHECK_STOPPING_TEXT   "the sequencer is stopping"
+
 #define CHECK_EXPIRED_ADVICE \
     "; an earlier copy may run, so ask /v1/call-status before signing again"
 
@@ -32,35 +35,42 @@ enum check_result {
     CHECK_RESULTS,
 };
 
+/* The caller sets the first fields and zeros. From admission_check until `done`, it belongs to the check. */
 struct check {
+    struct bytes transaction;          /* must stay until then */
+    uint32_t client;                   /* as in struct job */
+    bool is_first;                     /* of its submission; only those count for their client */
+    void (*done)(struct check *check); /* once, now or later; it may free the check */
+    void *context;
+
     enum check_result result;
-    bool is_in_flight; /* an admitted call, which must be forwarded */
-    bool may_wait;     /* a busy call, for which it is worth checking again soon */
-    json_t *outcome;   /* of a refused or repeated transaction, for the caller to release */
-    uint64_t preblock; /* that outcome's */
-    char text[3 * OUTCOME_REASON_BYTES_MAX + 160]; /* why it is refused or busy, in UTF-8 */
+    struct verdict verdict;  /* VERDICT_DELAY for a busy call that is worth checking again soon */
+    bool is_in_flight;       /* an admitted call, which must be forwarded */
+    struct wallet_call call; /* of that, or of a delayed one; a view of `transaction` */
+    json_t *outcome;         /* of a refused or repeated transaction, for the caller to release */
+    uint64_t preblock;       /* that outcome's */
+
+    /* Private. */
+    STAILQ_ENTRY(check) link;
+    struct admission *admission;
+    struct check_queue *queue;
+    struct query *query; /* NULL: the kernel is not asked */
+    bool is_running, is_call, has_fees;
+    bool is_stale;        /* the state was catching up at its start */
+    const char *obstacle; /* that the call had at its start */
+    uint64_t settled;     /* in_flight_settled then */
+    struct trial *trial;
 };
-
-#define CHECK_STOPPING ((struct check){.result = CHECK_BUSY, .text = "the sequencer is stopping"})
-
-struct admission;
 
 struct admission *admission_open(struct ahead *ahead); /* never NULL */
 
-/* Cancels all queries of `ahead`. The open checks end as CHECK_STOPPING. */
+/* Cancels all queries of `ahead`. The open checks end as CHECK_BUSY. */
 void admission_close(struct admission *admission);
 
-/* The transaction is valid during the call. The check's outcome is the callee's. */
-typedef void admission_done(void *context, struct check *check, struct bytes transaction);
+void admission_check(struct admission *admission, struct check *check);
 
-/* Copies the transaction, and calls `done` once, now or later. `client` is as in struct job. */
-void admission_check(struct admission *admission,
-                     uint32_t client,
-                     struct bytes transaction,
-                     admission_done *done,
-                     void *context);
-
-uint32_t admission_open_checks(const struct admission *admission);
+/* Only the numbers of open checks. */
+struct overload_view admission_load(const struct admission *admission, uint32_t client);
 
 const char *check_result_name(enum check_result result);
 

@@ -27,22 +27,13 @@ struct backpressure {
     uint64_t saved_mutez;
     struct log_change saving_logged;
     uint32_t backlog_levels;
-    uint32_t references; /* the owner's, and one for each forwarded submission */
-    uint64_t counted;    /* pre-blocks; after a restart, one stream begins far ahead of the other */
+    uint64_t counted; /* pre-blocks; after a restart, one stream begins far ahead of the other */
     uint64_t reserved_bytes;
     uint64_t reserved_messages;
     uint64_t reserved_us;
     uint64_t refused_backlog;
     uint64_t refused_budget;
     uint64_t refused_share;
-};
-
-struct forwarded {
-    struct backpressure *backpressure;
-    struct submission submission;
-    size_t bytes;
-    uint32_t messages;
-    uint64_t share_cost; /* 0: none */
 };
 
 /* Monotonic, but from 1970, so that the periods of fees are the same after a restart. */
@@ -64,7 +55,6 @@ struct backpressure *backpressure_new(const struct pressure_options *options)
     backpressure->start_us = clock_now_us();
     backpressure->start_wall_us = clock_wall_us();
     backpressure->backlog_levels = options->backlog_levels;
-    backpressure->references = 1;
     return backpressure;
 }
 
@@ -99,18 +89,12 @@ static void save_fees(struct backpressure *backpressure, bool is_last)
         log_warn("fee budget: %s; trying again at each level", error.text);
 }
 
-static void release(struct backpressure *backpressure)
-{
-    if (--backpressure->references > 0) return;
-    pressure_free(backpressure->pressure);
-    shares_free(backpressure->shares);
-    free(backpressure);
-}
-
 void backpressure_close(struct backpressure *backpressure)
 {
     save_fees(backpressure, true);
-    release(backpressure);
+    pressure_free(backpressure->pressure);
+    shares_free(backpressure->shares);
+    free(backpressure);
 }
 
 static void unreserve(struct backpressure *backpressure, uint64_t bytes, uint64_t messages)
@@ -123,7 +107,7 @@ void backpressure_note_preblock(struct backpressure *backpressure,
                                 const struct preblock *header,
                                 uint64_t messages)
 {
-    if (backpressure == NULL || header->index != backpressure->counted + 1) return;
+    if (header->index != backpressure->counted + 1) return;
     backpressure->counted++;
     unreserve(backpressure, header->bytes, messages);
     pressure_note_ordered(backpressure->pressure, header->index, header->bytes,
@@ -132,7 +116,7 @@ void backpressure_note_preblock(struct backpressure *backpressure,
 
 void backpressure_skip_preblock(struct backpressure *backpressure, uint64_t index)
 {
-    if (backpressure != NULL && index == backpressure->counted + 1) backpressure->counted++;
+    if (index == backpressure->counted + 1) backpressure->counted++;
 }
 
 void backpressure_note_state(struct backpressure *backpressure,
@@ -144,7 +128,6 @@ void backpressure_note_state(struct backpressure *backpressure,
     struct pressure_head head = {
         .level = state->level, .applied = state->applied, .format = state->format};
 
-    if (backpressure == NULL) return;
     pressure_take_settings(&head, &state->settings);
     pressure_take_wrapper(&head, state->is_wrapped, state->cursor);
     pressure_take_constants(&head, slots, inbox);
@@ -156,38 +139,13 @@ void backpressure_note_state(struct backpressure *backpressure,
     save_fees(backpressure, false);
 }
 
-/* Frees `forwarded`, and returns the client's submission. */
-static struct submission settle(struct forwarded *forwarded, enum submitted result)
+void backpressure_give_back(struct backpressure *backpressure,
+                            const struct reservation *reservation)
 {
-    const struct submission submission = forwarded->submission;
-    struct backpressure *backpressure = forwarded->backpressure;
-
-    if (result != SUBMITTED_OK && result != SUBMITTED_UNCERTAIN) {
-        unreserve(backpressure, forwarded->bytes, forwarded->messages);
-        if (forwarded->share_cost > 0)
-            shares_give_back(backpressure->shares, &submission.sender.address,
-                             forwarded->share_cost, clock_now_us());
-    }
-    release(backpressure);
-    free(forwarded);
-    return submission;
-}
-
-static void on_done(void *context,
-                    enum submitted result,
-                    const struct receipt *receipt,
-                    const char *text)
-{
-    const struct submission submission = settle(context, result);
-
-    submission.done(submission.context, result, receipt, text);
-}
-
-static void on_busy(void *context, const char *text, uint32_t retry_ms)
-{
-    const struct submission submission = settle(context, SUBMITTED_BUSY);
-
-    submission_end_busy(&submission, text, retry_ms);
+    unreserve(backpressure, reservation->bytes, reservation->messages);
+    if (reservation->share_cost > 0)
+        shares_give_back(backpressure->shares, &reservation->address, reservation->share_cost,
+                         clock_now_us());
 }
 
 /* Deposits wait behind the guest's runs, so those get only half of the backlog's levels, and all that DAL's latency adds. By default
@@ -221,78 +179,48 @@ static struct pressure_view view_of(const struct backpressure *backpressure, boo
     return view;
 }
 
-/* Reserves the bytes and messages, and charges the share, if it admits them. */
-static struct verdict judge(struct backpressure *backpressure,
-                            struct forwarded *forwarded,
-                            struct backpressure_load load,
-                            bool is_stale)
+struct verdict backpressure_judge(struct backpressure *backpressure,
+                                  struct reservation *ret_reservation,
+                                  const struct backpressure_load *load)
 {
     const uint64_t now_us = now_us_of(backpressure);
-    const size_t bytes = forwarded->bytes;
-    struct pressure_view view = view_of(backpressure, load.is_paid);
+    struct pressure_view view = view_of(backpressure, load->is_paid);
+    uint64_t share_cost = 0;
 
     if (now_us - backpressure->reserved_us > RESERVED_US_MAX)
         backpressure->reserved_bytes = backpressure->reserved_messages = 0;
-    view.is_stale = is_stale;
-    const struct pressure_request request = {.bytes = bytes,
+    view.is_stale = load->is_stale;
+    const struct pressure_request request = {.bytes = load->bytes,
                                              .unordered_bytes = backpressure->reserved_bytes};
     struct verdict verdict = pressure_judge(&view, &request);
-    if (verdict.reason == VERDICT_ADMIT) verdict = judge_runs(backpressure, &view, load);
+    if (verdict.reason == VERDICT_ADMIT) verdict = judge_runs(backpressure, &view, *load);
+    if (verdict.reason == VERDICT_ADMIT && backpressure->shares != NULL && load->sender.is_remote &&
+        !load->is_paid) {
+        share_cost = shares_cost(backpressure->mode, load->bytes, load->messages) +
+                     1000 * pressure_level_increase(backpressure->pressure, &request);
+        verdict =
+            shares_take(backpressure->shares, &load->sender.address, share_cost, clock_now_us());
+    }
     backpressure->refused_backlog += verdict.reason == VERDICT_BACKLOG;
     backpressure->refused_budget += verdict.reason == VERDICT_BUDGET;
-    if (verdict.reason == VERDICT_ADMIT && forwarded->share_cost > 0) {
-        forwarded->share_cost += 1000 * pressure_level_increase(backpressure->pressure, &request);
-        verdict = shares_take(backpressure->shares, &forwarded->submission.sender.address,
-                              forwarded->share_cost, clock_now_us());
-        backpressure->refused_share += verdict.reason != VERDICT_ADMIT;
-    }
-    if (verdict.reason == VERDICT_ADMIT) {
-        backpressure->reserved_bytes += bytes;
-        backpressure->reserved_messages += load.messages;
-        backpressure->reserved_us = now_us;
-    }
+    backpressure->refused_share += verdict.reason == VERDICT_SHARE;
+    if (verdict.reason != VERDICT_ADMIT) return verdict;
+    backpressure->reserved_bytes += load->bytes;
+    backpressure->reserved_messages += load->messages;
+    backpressure->reserved_us = now_us;
+    *ret_reservation =
+        (struct reservation){load->bytes, load->messages, share_cost, load->sender.address};
     return verdict;
 }
 
 bool backpressure_is_covered(const struct backpressure *backpressure, uint64_t fee, size_t bytes)
 {
-    return backpressure == NULL || backpressure->mode != CONFIG_MODE_INBOX || fee >= bytes;
-}
-
-void backpressure_submit(struct backpressure *backpressure,
-                         struct consensus *consensus,
-                         struct bytes transaction,
-                         struct backpressure_load load,
-                         const struct submission *submission,
-                         bool is_stale)
-{
-    struct submission wrapped = *submission;
-
-    if (backpressure != NULL) {
-        struct forwarded admitted = {backpressure, *submission, transaction.len, load.messages, 0};
-
-        if (backpressure->shares != NULL && submission->sender.is_remote && !load.is_paid)
-            admitted.share_cost = shares_cost(backpressure->mode, transaction.len, load.messages);
-        const struct verdict verdict = judge(backpressure, &admitted, load, is_stale);
-        if (verdict.reason != VERDICT_ADMIT) {
-            submission_end_busy(submission, verdict.text, verdict.retry_ms);
-            return;
-        }
-        struct forwarded *forwarded = malloc(sizeof *forwarded);
-        CHECK(forwarded != NULL);
-        *forwarded = admitted;
-        backpressure->references++;
-        wrapped.done = on_done;
-        wrapped.busy = on_busy;
-        wrapped.context = forwarded;
-    }
-    consensus_submit(consensus, transaction.data, transaction.len, &wrapped);
+    return backpressure->mode != CONFIG_MODE_INBOX || fee >= bytes;
 }
 
 struct backpressure_figures backpressure_figures(const struct backpressure *backpressure,
                                                  bool has_fees)
 {
-    if (backpressure == NULL) return (struct backpressure_figures){0};
     return (struct backpressure_figures){
         .view = view_of(backpressure, has_fees),
         .unready = pressure_unready(backpressure->pressure, now_us_of(backpressure)),

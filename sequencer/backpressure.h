@@ -29,10 +29,7 @@ void backpressure_keep_fees(struct backpressure *backpressure,
                             const struct spending *earlier,
                             const char *path);
 
-/* Submissions in progress may end later. */
 void backpressure_close(struct backpressure *backpressure);
-
-/* With NULL as their first argument, the functions below measure nothing and admit everything. */
 
 /* `messages`: that it gives a guest. */
 void backpressure_note_preblock(struct backpressure *backpressure,
@@ -50,7 +47,10 @@ void backpressure_note_state(struct backpressure *backpressure,
                              double fees_tez);
 
 struct backpressure_load {
-    bool is_paid; /* by the kernel's fees, or the sequencer's own */
+    size_t bytes;
+    struct sender sender;
+    bool is_paid;  /* by the kernel's fees, or the sequencer's own */
+    bool is_stale; /* the rollup node is down or behind L1 */
 
     /* All zeros unless the kernel is wrapped. */
     uint32_t messages;         /* of the transaction */
@@ -61,13 +61,20 @@ struct backpressure_load {
 /* Whether a fee of so many mutez pays for posting these bytes. */
 bool backpressure_is_covered(const struct backpressure *backpressure, uint64_t fee, size_t bytes);
 
-/* Forwards or refuses. `is_stale`: the rollup node is down or behind L1. */
-void backpressure_submit(struct backpressure *backpressure,
-                         struct consensus *consensus,
-                         struct bytes transaction,
-                         struct backpressure_load load,
-                         const struct submission *submission,
-                         bool is_stale);
+/* What an admitted transaction has taken. Zeros: nothing. */
+struct reservation {
+    size_t bytes;
+    uint32_t messages;
+    uint64_t share_cost;
+    struct rate_address address;
+};
+
+/* Sets the reservation if it admits the transaction. Give that back if no member takes it. */
+struct verdict backpressure_judge(struct backpressure *backpressure,
+                                  struct reservation *ret_reservation,
+                                  const struct backpressure_load *load);
+void backpressure_give_back(struct backpressure *backpressure,
+                            const struct reservation *reservation);
 
 struct backpressure_figures {
     struct pressure_view view;

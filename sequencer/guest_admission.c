@@ -42,25 +42,21 @@ static bool waits_for_upgrade(const struct sequencer *sequencer, struct bytes tr
            submission_messages(transaction, wrapper) > submission_messages_max(2);
 }
 
-bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
-                                struct bytes transaction,
-                                const struct submission *submission)
+struct verdict sequencer_judge_for_guest(const struct sequencer *sequencer,
+                                         struct bytes transaction)
 {
     struct error_line error;
 
     if (waits_for_upgrade(sequencer, transaction))
-        submission_end_busy(
-            submission,
-            "this list of messages must wait until the wrapper's upgrade is final on L1",
-            GUEST_RETRY_MS);
-    else if (submission_check_for_guest(transaction, sequencer_wrapper(sequencer), &error) != OK)
-        submission->done(submission->context, SUBMITTED_REFUSED, NULL, error.text);
-    else if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX)
-        submission_end_busy(submission, "the rollup's kernel is behind the ordered transactions",
-                            GUEST_RETRY_MS);
-    else
-        return false;
-    return true;
+        return (struct verdict){
+            VERDICT_GUEST, GUEST_RETRY_MS,
+            "this list of messages must wait until the wrapper's upgrade is final on L1"};
+    if (submission_check_for_guest(transaction, sequencer_wrapper(sequencer), &error) != OK)
+        return verdict_make(VERDICT_INVALID, 0, "%s", error.text);
+    if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX)
+        return (struct verdict){VERDICT_GUEST, GUEST_RETRY_MS,
+                                "the rollup's kernel is behind the ordered transactions"};
+    return VERDICT_ADMITTED;
 }
 
 struct backpressure_load sequencer_guest_load(const struct sequencer *sequencer,

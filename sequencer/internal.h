@@ -20,7 +20,8 @@ struct sequencer {
     struct posting *posting;
     struct ahead *ahead;
     struct guest_inputs *guest_inputs; /* NULL unless the kernel is wrapped */
-    struct held *held;
+    struct submits *submits;
+    struct submit_queue *queue; /* theirs */
     struct wakeups *wakeups;
     uint64_t checks[CHECK_RESULTS];
     uint64_t next_clock_us; /* sequencer_advance_clock does nothing before */
@@ -38,21 +39,15 @@ struct sequencer {
     bool was_behind; /* at the previous head, for the log */
 };
 
-/* Submits a transaction of the sequencer's own, without the admission check. */
-void sequencer_forward_own(void *sequencer,
-                           struct bytes transaction,
-                           const struct submission *submission);
-
 /* The kernel has an admission check, and its fee for a call of that length pays for posting it. */
 bool sequencer_is_paid_for(const struct sequencer *sequencer, size_t call_bytes);
 
 /* The wrapper that runs this pre-block has at least this version; 0: not known. */
 uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t index);
 
-/* True if it has ended the submission, because the guest cannot take the transaction, or cannot now. */
-bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
-                                struct bytes transaction,
-                                const struct submission *submission);
+/* Whether a guest can take the transaction, and can now. */
+struct verdict sequencer_judge_for_guest(const struct sequencer *sequencer,
+                                         struct bytes transaction);
 struct backpressure_load sequencer_guest_load(const struct sequencer *sequencer,
                                               struct bytes transaction);
 

@@ -393,15 +393,14 @@ static void open_modules(struct sequencer *sequencer)
         .on_early = on_early_preblock,
         .context = sequencer,
     });
-    sequencer->held = held_open(sequencer->base, sequencer->ahead, sequencer->checks);
+    submit_open(sequencer);
     sequencer->wakeups = wakeups_open(&(struct wakeups_options){
         .base = sequencer->base,
         .ahead = sequencer->ahead,
         .settings = options->wakeups,
         .rank = options->self,
         .chain_id = namespace_chain_id(&options->committee->digest, options->namespace),
-        .forward = sequencer_forward_own,
-        .context = sequencer,
+        .sequencer = sequencer,
     });
 }
 
@@ -445,7 +444,7 @@ void sequencer_close(struct sequencer *sequencer)
 {
     if (sequencer == NULL) return;
     sequencer->rollup.stopped = true;
-    held_close(sequencer->held);
+    submit_close(sequencer);
     resends_close(sequencer->resends);
     rollup_client_close(sequencer->rollup.client);
     rollup_monitor_close(sequencer->monitor);

@@ -12,12 +12,10 @@
 #define SEQUENCER_SEQUENCER_H
 
 #include "proto/submission/resends.h"
-#include "sequencer/ahead/ahead.h"
-#include "sequencer/backpressure.h"
 #include "sequencer/balance.h"
 #include "sequencer/halt.h"
-#include "sequencer/held.h"
 #include "sequencer/posting/posting.h"
+#include "sequencer/submit.h"
 #include "sequencer/wakeups.h"
 
 struct event_base;
@@ -77,40 +75,13 @@ bool sequencer_has_stopped(const struct sequencer *sequencer);
 struct consensus *sequencer_consensus(struct sequencer *sequencer);
 
 const struct resends *sequencer_resends(const struct sequencer *sequencer);
-
-/* Comes before the check, whose answer may differ once an earlier copy has run. As resends_attach. */
-bool sequencer_attach_resend(struct sequencer *sequencer,
-                             struct bytes transaction,
-                             const struct submission *submission);
+struct submit_queue *sequencer_queue(const struct sequencer *sequencer);
 
 /* The kernel runs copies of it only once. */
 bool sequencer_is_call(const struct sequencer *sequencer, struct bytes transaction);
 
 /* It is unknown whether the kernel has an admission check, or what the rollup has cost. Public senders are then refused. */
 bool sequencer_is_blind(const struct sequencer *sequencer);
-
-/* The admission check, as held_check. */
-void sequencer_check(struct sequencer *sequencer,
-                     uint32_t client,
-                     struct bytes transaction,
-                     held_done *done,
-                     void *context);
-
-struct overload_view sequencer_load(const struct sequencer *sequencer, uint32_t client);
-
-/* A transaction that its check neither refused nor found, to consensus. SUBMITTED_DOWN when what is ordered now cannot reach this
- * rollup any more, SUBMITTED_BUSY under backpressure and after CHECK_BUSY. */
-void sequencer_forward(struct sequencer *sequencer,
-                       const struct check *check,
-                       struct bytes transaction,
-                       const struct submission *submission);
-
-/* All three. A refusal is SUBMITTED_REFUSED. A call that ran before is SUBMITTED_OK, with a receipt that has only its pre-block. */
-void sequencer_submit(struct sequencer *sequencer,
-                      uint32_t client,
-                      const uint8_t *transaction,
-                      size_t len,
-                      const struct submission *submission);
 
 /* Orders a transaction that only moves the kernel's clock, unless it did so lately. The kernel accepts the scheme of `like`. */
 void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_call *like);

@@ -1,10 +1,14 @@
-/* The way of a transaction from the API to a member: resends, the admission check, then backpressure. */
+#include "sequencer/submit.h"
+
+#include <event2/event.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "sequencer/internal.h"
 
-#define BUSY_RETRY_MS 200u
+/* Every poll looks at each delayed submission. */
+#define DELAYED_MAX 128u
+#define POLL_US     10000
 
 /* The operator pays for each of these transactions, and anyone can ask for them. */
 #define CLOCK_INTERVAL_US 30000000u
@@ -14,12 +18,101 @@
 
 #define UNCHECKED_TEXT "the sequencer has no state on which it can check the transaction"
 
-/* A call in flight, until its member answers. */
-struct forwarded_call {
-    struct in_flight *in_flight;
-    struct call_key key;
-    struct submission submission;
+struct submits {
+    struct sequencer *sequencer; /* NULL: closed */
+    uint32_t references;         /* the sequencer's, and one for each record */
+    struct admission *admission;
+
+    /* Each poll goes through them with one check at a time, because a check that ends can give the next calls an obstacle. */
+    TAILQ_HEAD(, submit) delayed;
+    uint32_t delayed_count;
+    struct submit *next; /* in this pass */
+    struct event *poll;
 };
+
+/* ---- the record ------------------------------------------------------------------------------ */
+
+static struct submit *create(struct sequencer *sequencer,
+                             const struct submit_route *route,
+                             void *context,
+                             struct http_request *request)
+{
+    struct submit *submit = malloc(sizeof *submit);
+
+    CHECK(submit != NULL);
+    *submit = (struct submit){
+        .all = sequencer->submits, .route = route, .context = context, .request = request};
+    submit->all->references++;
+    return submit;
+}
+
+static void release(struct submits *all)
+{
+    if (--all->references == 0) free(all);
+}
+
+void submit_finish(struct submit *submit)
+{
+    release(submit->all);
+    json_decref(submit->check.outcome);
+    free(submit->memory);
+    free(submit);
+}
+
+static void end(void *context,
+                enum submitted result,
+                const struct receipt *receipt,
+                const char *text)
+{
+    struct submit *submit = context;
+    const struct sequencer *sequencer = submit->all->sequencer;
+    const bool stays = result == SUBMITTED_OK && submit->route->awaits_outcome;
+
+    if (result == SUBMITTED_OK) {
+        submit->stage = SUBMIT_ORDERED;
+        submit->receipt = *receipt;
+    } else if (sequencer != NULL) {
+        const bool may_run = result == SUBMITTED_UNCERTAIN;
+
+        if (!may_run) backpressure_give_back(sequencer->backpressure, &submit->reservation);
+        if (submit->check.is_in_flight) {
+            const struct call_key key = call_key_of(&submit->check.call);
+
+            in_flight_fail(ahead_in_flight(sequencer->ahead), &key, may_run);
+        }
+    }
+    submit->result = result;
+    submit->text = text;
+    if (submit->route->answer != NULL) submit->route->answer(submit);
+    if (!stays) submit_finish(submit);
+}
+
+static void end_busy(void *submit, const char *text, uint32_t retry_ms)
+{
+    ((struct submit *)submit)->retry_ms = retry_ms;
+    end(submit, SUBMITTED_BUSY, NULL, text);
+}
+
+/* For those who end it: the members, and the table of resends. */
+static struct submission submission_of(struct submit *submit)
+{
+    struct submission submission = submit->submission;
+
+    submission.done = end;
+    submission.busy = end_busy;
+    submission.context = submit;
+    return submission;
+}
+
+static void refuse(struct submission submission, const struct verdict *verdict)
+{
+    if (verdict->reason == VERDICT_INVALID)
+        submission.done(submission.context, SUBMITTED_REFUSED, NULL, verdict->text);
+    else
+        submission_end_busy(&submission, verdict->text, verdict->retry_ms);
+}
+
+/* ---- forwarding ------------------------------------------------------------------------------ */
 
 /* Why a transaction that is ordered now would not run on L1. */
 static const char *find_obstacle(const struct sequencer *sequencer)
@@ -32,52 +125,33 @@ static const char *find_obstacle(const struct sequencer *sequencer)
     return halt.reason != NULL ? halt.reason : posting_blocked(sequencer->posting);
 }
 
-static void forward(struct sequencer *sequencer,
-                    struct bytes transaction,
-                    const struct submission *submission,
-                    bool is_paid)
+/* `submission` may lead through the table of resends, which must see a refusal too. */
+static void forward(struct submit *submit, struct submission submission, bool is_paid)
 {
-    const char *blocked = find_obstacle(sequencer);
+    struct sequencer *sequencer = submit->all->sequencer;
+    const struct bytes transaction = submit->transaction;
+    const char *obstacle = find_obstacle(sequencer);
 
-    if (blocked != NULL) {
-        submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
-    } else if (!sequencer_refuse_for_guest(sequencer, transaction, submission)) {
-        const bool is_down = !rollup_client_is_up(sequencer->rollup.client);
+    if (obstacle != NULL) {
+        submission.done(submission.context, SUBMITTED_DOWN, NULL, obstacle);
+        return;
+    }
+    struct verdict verdict = sequencer_judge_for_guest(sequencer, transaction);
+    if (verdict.reason == VERDICT_ADMIT) {
         struct backpressure_load load = sequencer_guest_load(sequencer, transaction);
 
+        load.bytes = transaction.len;
+        load.sender = submission.sender;
         load.is_paid = is_paid;
-        backpressure_submit(sequencer->backpressure, sequencer->options.consensus, transaction,
-                            load, submission, is_down || rollup_view_is_behind(&sequencer->rollup));
+        load.is_stale = !rollup_client_is_up(sequencer->rollup.client) ||
+                        rollup_view_is_behind(&sequencer->rollup);
+        verdict = backpressure_judge(sequencer->backpressure, &submit->reservation, &load);
     }
-}
-
-/* Frees `call`, and returns the client's submission. */
-static struct submission settle(struct forwarded_call *call, enum submitted result)
-{
-    const struct submission submission = call->submission;
-
-    if (result != SUBMITTED_OK)
-        in_flight_fail(call->in_flight, &call->key, result == SUBMITTED_UNCERTAIN);
-    in_flight_release(call->in_flight);
-    free(call);
-    return submission;
-}
-
-static void on_call_done(void *context,
-                         enum submitted result,
-                         const struct receipt *receipt,
-                         const char *text)
-{
-    const struct submission submission = settle(context, result);
-
-    submission.done(submission.context, result, receipt, text);
-}
-
-static void on_call_busy(void *context, const char *text, uint32_t retry_ms)
-{
-    const struct submission submission = settle(context, SUBMITTED_BUSY);
-
-    submission_end_busy(&submission, text, retry_ms);
+    if (verdict.reason == VERDICT_ADMIT)
+        consensus_submit(sequencer->options.consensus, transaction.data, transaction.len,
+                         &submission);
+    else
+        refuse(submission, &verdict);
 }
 
 static bool has_fees(const struct sequencer *sequencer)
@@ -117,60 +191,126 @@ const struct resends *sequencer_resends(const struct sequencer *sequencer)
     return sequencer->resends;
 }
 
-bool sequencer_attach_resend(struct sequencer *sequencer,
-                             struct bytes transaction,
-                             const struct submission *submission)
+struct submit_queue *sequencer_queue(const struct sequencer *sequencer)
 {
-    return !sequencer_is_call(sequencer, transaction) &&
-           resends_attach(sequencer->resends, transaction, submission);
+    return sequencer->queue;
 }
 
-void sequencer_forward(struct sequencer *sequencer,
-                       const struct check *check,
-                       struct bytes transaction,
-                       const struct submission *submission)
+static void after_check(struct submit *submit)
 {
-    struct submission wrapped = *submission;
-    struct wallet_call decoded;
+    struct sequencer *sequencer = submit->all->sequencer;
+    const struct check *check = &submit->check;
+    struct submission submission = submission_of(submit);
 
-    if (check->result == CHECK_BUSY) {
-        submission_end_busy(submission, check->text, BUSY_RETRY_MS);
-    } else if (check->result == CHECK_SKIPPED && submission->sender.is_public &&
+    sequencer->checks[check->result]++;
+    if (check->verdict.reason != VERDICT_ADMIT) {
+        refuse(submission, &check->verdict);
+    } else if (check->result == CHECK_REPEATED) {
+        end(submit, SUBMITTED_OK, &(struct receipt){.index = check->preblock}, "");
+    } else if (check->result == CHECK_SKIPPED && submission.sender.is_public &&
                (sequencer_is_blind(sequencer) || has_fees(sequencer))) {
-        const char *blocked = find_obstacle(sequencer);
+        const char *obstacle = find_obstacle(sequencer);
 
-        submission->done(submission->context, SUBMITTED_DOWN, NULL,
-                         blocked != NULL ? blocked : UNCHECKED_TEXT);
-    } else if (check->is_in_flight) {
-        struct forwarded_call *call = malloc(sizeof *call);
-
-        CHECK(call != NULL && wallet_call_decode(&decoded, transaction));
-        *call = (struct forwarded_call){in_flight_retain(ahead_in_flight(sequencer->ahead)),
-                                        call_key_of(&decoded), *submission};
-        wrapped.done = on_call_done;
-        wrapped.busy = on_call_busy;
-        wrapped.context = call;
-        forward(sequencer, transaction, &wrapped,
-                sequencer_is_paid_for(sequencer, transaction.len));
-    } else if (sequencer_is_call(sequencer, transaction) ||
-               !resends_attach_or_add(sequencer->resends, transaction, &wrapped)) {
-        forward(sequencer, transaction, &wrapped, false);
+        end(submit, SUBMITTED_DOWN, NULL, obstacle != NULL ? obstacle : UNCHECKED_TEXT);
+    } else {
+        submit->stage = SUBMIT_FORWARDED;
+        if (check->is_in_flight)
+            forward(submit, submission, sequencer_is_paid_for(sequencer, submit->transaction.len));
+        else if (sequencer_is_call(sequencer, submit->transaction) ||
+                 !resends_attach_or_add(sequencer->resends, submit->transaction, &submission))
+            forward(submit, submission, false);
     }
 }
 
-void sequencer_check(struct sequencer *sequencer,
-                     uint32_t client,
-                     struct bytes transaction,
-                     held_done *done,
-                     void *context)
+/* ---- the check, and delays ------------------------------------------------------------------- */
+
+static void end_delay(struct submit *submit)
 {
-    held_check(sequencer->held, client, transaction, done, context);
+    TAILQ_REMOVE(&submit->all->delayed, submit, link);
+    submit->all->delayed_count--;
+    submit->stage = SUBMIT_LAST_CHECK;
 }
 
-/* A wrapped kernel has no outcomes, and sequencer_refuse_for_guest limits its backlog. */
-struct overload_view sequencer_load(const struct sequencer *sequencer, uint32_t client)
+static void on_checked(struct check *check)
 {
-    struct overload_view view = held_load(sequencer->held, client);
+    struct submit *submit = check->context;
+    struct submits *all = submit->all;
+    const bool may_wait = check->verdict.reason == VERDICT_DELAY;
+
+    if (submit->stage == SUBMIT_DELAYED) {
+        all->next = TAILQ_NEXT(submit, link);
+        if (!may_wait) {
+            end_delay(submit);
+            after_check(submit);
+        }
+        event_add(all->poll, &(struct timeval){0, all->next != NULL ? 0 : POLL_US});
+    } else if (submit->stage == SUBMIT_CHECKING && may_wait && all->delayed_count < DELAYED_MAX) {
+        submit->stage = SUBMIT_DELAYED;
+        submit->deadline_us = clock_now_us() + 1000 * (uint64_t)VERDICT_DELAY_MS_MAX;
+        TAILQ_INSERT_TAIL(&all->delayed, submit, link);
+        if (all->delayed_count++ == 0) event_add(all->poll, &(struct timeval){0, POLL_US});
+    } else {
+        after_check(submit);
+    }
+}
+
+static void start_check(struct submit *submit)
+{
+    submit->check = (struct check){.transaction = submit->transaction,
+                                   .client = submit->queued.client,
+                                   .is_first = submit->stage == SUBMIT_CHECKING,
+                                   .done = on_checked,
+                                   .context = submit};
+    admission_check(submit->all->admission, &submit->check);
+}
+
+/* It is not scheduled while a delayed submission is being checked. */
+static void on_poll(evutil_socket_t fd, short what, void *context)
+{
+    struct submits *all = context;
+    struct in_flight *in_flight = ahead_in_flight(all->sequencer->ahead);
+    struct submit *submit;
+
+    (void)fd;
+    (void)what;
+    while ((submit = TAILQ_FIRST(&all->delayed)) != NULL && clock_now_us() >= submit->deadline_us) {
+        if (all->next == submit) all->next = NULL;
+        end_delay(submit);
+        start_check(submit);
+    }
+    submit = all->next != NULL ? all->next : TAILQ_FIRST(&all->delayed);
+    all->next = NULL;
+    while (submit != NULL &&
+           in_flight_obstacle(in_flight, &submit->check.call, local_time_now()) != NULL)
+        submit = TAILQ_NEXT(submit, link);
+    if (submit != NULL)
+        start_check(submit);
+    else if (all->delayed_count > 0)
+        event_add(all->poll, &(struct timeval){0, POLL_US});
+}
+
+/* A resend needs no check, whose answer may differ once an earlier copy has run. */
+static void begin(struct submit *submit)
+{
+    struct sequencer *sequencer = submit->all->sequencer;
+    const struct submission submission = submission_of(submit);
+
+    submit->stage = SUBMIT_FORWARDED;
+    if (!sequencer_is_call(sequencer, submit->transaction) &&
+        resends_attach(sequencer->resends, submit->transaction, &submission))
+        return;
+    http_charge(submit->request, submit->further_messages);
+    submit->stage = SUBMIT_CHECKING;
+    start_check(submit);
+}
+
+/* ---- the queue ------------------------------------------------------------------------------- */
+
+/* A wrapped kernel has no outcomes, and sequencer_judge_for_guest limits its backlog. */
+static struct overload_view view_load(void *context, uint32_t client)
+{
+    const struct sequencer *sequencer = context;
+    struct overload_view view = admission_load(sequencer->submits->admission, client);
 
     view.now_us = clock_now_us();
     view.admitted = sequencer->checks[CHECK_ADMITTED];
@@ -183,63 +323,69 @@ struct overload_view sequencer_load(const struct sequencer *sequencer, uint32_t 
     return view;
 }
 
-struct checked_submission {
-    struct sequencer *sequencer;
-    struct submission submission;
-};
-
-static void on_checked(void *context, struct check *check, struct bytes transaction)
+static void on_turn(struct queued *queued, const struct verdict *verdict)
 {
-    struct checked_submission *checked = context;
-    const struct submission *submission = &checked->submission;
+    struct submit *submit = (struct submit *)queued;
 
-    json_decref(check->outcome);
-    if (check->result == CHECK_REFUSED)
-        submission->done(submission->context, SUBMITTED_REFUSED, NULL, check->text);
-    else if (check->result == CHECK_REPEATED)
-        submission->done(submission->context, SUBMITTED_OK,
-                         &(struct receipt){.index = check->preblock}, "");
+    if (verdict->reason != VERDICT_ADMIT)
+        refuse(submission_of(submit), verdict);
+    else if (submit->route->read(submit))
+        begin(submit);
     else
-        sequencer_forward(checked->sequencer, check, transaction, submission);
-    free(checked);
+        submit_finish(submit);
 }
 
-void sequencer_submit(struct sequencer *sequencer,
-                      uint32_t client,
-                      const uint8_t *transaction,
-                      size_t len,
-                      const struct submission *submission)
-{
-    if (sequencer_attach_resend(sequencer, (struct bytes){transaction, len}, submission)) return;
-    struct checked_submission *checked = malloc(sizeof *checked);
+/* ---- beginnings ------------------------------------------------------------------------------ */
 
-    CHECK(checked != NULL);
-    *checked = (struct checked_submission){sequencer, *submission};
-    sequencer_check(sequencer, client, (struct bytes){transaction, len}, on_checked, checked);
+void submit_request(struct sequencer *sequencer,
+                    const struct submit_route *route,
+                    void *context,
+                    struct http_request *request)
+{
+    struct submit *submit = create(sequencer, route, context, request);
+
+    submit->stage = SUBMIT_QUEUED;
+    submit->queued.client = http_client_number(request);
+    submit->queued.arrived_us = request->arrived_us;
+    submit_queue_add(sequencer->queue, &submit->queued);
 }
 
-void sequencer_forward_own(void *sequencer,
-                           struct bytes transaction,
-                           const struct submission *submission)
+void submit_transaction(struct sequencer *sequencer,
+                        const struct submit_route *route,
+                        void *context,
+                        struct http_request *request,
+                        struct bytes transaction)
 {
-    forward(sequencer, transaction, submission, true);
+    struct submit *submit = create(sequencer, route, context, request);
+
+    submit->queued.client = http_client_number(request);
+    submit->memory = malloc(transaction.len);
+    CHECK(submit->memory != NULL);
+    submit->transaction =
+        (struct bytes){memcpy(submit->memory, transaction.data, transaction.len), transaction.len};
+    submit->submission =
+        (struct submission){.committed = true, .sender = submission_sender(request)};
+    begin(submit);
 }
 
-static void ignore_answer(void *context,
-                          enum submitted result,
-                          const struct receipt *receipt,
-                          const char *text)
+/* Nothing reads the transaction after `forward`, so it needs no copy. */
+void submit_own(struct sequencer *sequencer,
+                const struct submit_route *route,
+                void *context,
+                struct bytes transaction)
 {
-    (void)context;
-    (void)result;
-    (void)receipt;
-    (void)text;
+    struct submit *submit = create(sequencer, route, context, NULL);
+
+    submit->stage = SUBMIT_FORWARDED;
+    submit->transaction = transaction;
+    forward(submit, submission_of(submit), true);
 }
 
 /* The kernel reads the time before it looks at the signature, so an expired call of nobody will do. */
 void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_call *like)
 {
     static const uint8_t nobody[64];
+    static const struct submit_route unanswered;
     uint8_t memory[WALLET_CALL_BYTES_MAX];
     const struct wallet_call call = {.scheme = like->scheme,
                                      .signer = {nobody, like->signer.len},
@@ -251,6 +397,43 @@ void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_ca
 
     if (clock_now_us() < sequencer->next_clock_us) return;
     sequencer->next_clock_us = clock_now_us() + CLOCK_INTERVAL_US;
-    forward(sequencer, call_without_signature(memory, call),
-            &(struct submission){.done = ignore_answer}, true);
+    submit_own(sequencer, &unanswered, NULL, call_without_signature(memory, call));
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+void submit_open(struct sequencer *sequencer)
+{
+    struct submits *all = sequencer->submits = malloc(sizeof *all);
+
+    CHECK(all != NULL);
+    *all = (struct submits){.sequencer = sequencer,
+                            .references = 1,
+                            .admission = admission_open(sequencer->ahead),
+                            .poll = evtimer_new(sequencer->base, on_poll, all)};
+    CHECK(all->poll != NULL);
+    TAILQ_INIT(&all->delayed);
+    sequencer->queue = submit_queue_open(&(struct submit_queue_options){
+        .base = sequencer->base, .view = view_load, .end = on_turn, .context = sequencer});
+}
+
+void submit_refuse_queued(struct sequencer *sequencer)
+{
+    for (struct queued *queued; (queued = submit_queue_take(sequencer->queue)) != NULL;)
+        end(queued, SUBMITTED_DOWN, NULL, CHECK_STOPPING_TEXT);
+}
+
+void submit_close(struct sequencer *sequencer)
+{
+    struct submits *all = sequencer->submits;
+
+    submit_queue_close(sequencer->queue);
+    admission_close(all->admission);
+    for (struct submit *submit = TAILQ_FIRST(&all->delayed), *next; submit != NULL; submit = next) {
+        next = TAILQ_NEXT(submit, link);
+        end_busy(submit, CHECK_STOPPING_TEXT, CHECK_RETRY_MS);
+    }
+    event_free(all->poll);
+    all->sequencer = NULL;
+    release(all);
 }

@@ -5,6 +5,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "sequencer/submit.h"
 
 /* The longest time between two looks at the state: of a kernel that has timers, and of any other. */
 #define POLL_MS      100u
@@ -27,21 +28,19 @@ static void release(struct wakeups *wakeups)
     if (--wakeups->references == 0) free(wakeups);
 }
 
-static void on_answer(void *context,
-                      enum submitted result,
-                      const struct receipt *receipt,
-                      const char *text)
+static void on_answer(struct submit *submit)
 {
-    struct wakeups *wakeups = context;
-    const bool has_failed = result != SUBMITTED_OK;
+    struct wakeups *wakeups = submit->context;
+    const bool has_failed = submit->result != SUBMITTED_OK;
 
-    (void)receipt;
     if (has_failed) wakeup_plan_note_failed(&wakeups->plan);
     if (wakeups->poll != NULL && log_changed(&wakeups->failure_logged, has_failed) && has_failed)
-        log_warn("timers: one is due, and its wake-up was not ordered: %s; trying again%s", text,
-                 result == SUBMITTED_REFUSED ? "; give --wakeup-key if, and only if, members have "
-                                               "--allow-file"
-                                             : "");
+        log_warn("timers: one is due, and its wake-up was not ordered: %s; trying again%s",
+                 submit->text,
+                 submit->result == SUBMITTED_REFUSED
+                     ? "; give --wakeup-key if, and only if, members have "
+                       "--allow-file"
+                     : "");
     release(wakeups);
 }
 
@@ -64,6 +63,7 @@ static void write_envelope(struct writer *writer,
 
 static void send_wakeup(struct wakeups *wakeups)
 {
+    static const struct submit_route route = {.answer = on_answer};
     const struct wakeups_options *options = &wakeups->options;
     uint8_t memory[ENVELOPE_OVERHEAD_BYTES_MAX + sizeof TIMERS_WAKEUP];
     struct writer writer = writer_make(memory, sizeof memory);
@@ -76,8 +76,7 @@ static void send_wakeup(struct wakeups *wakeups)
     wakeup_plan_note_sent(&wakeups->plan, local_time_now());
     wakeups->sent++;
     wakeups->references++;
-    options->forward(options->context, transaction,
-                     &(struct submission){.done = on_answer, .context = wakeups});
+    submit_own(options->sequencer, &route, wakeups, transaction);
 }
 
 static void schedule(struct wakeups *wakeups, uint64_t wait_ms)

@@ -20,8 +20,7 @@ struct wakeups_options {
     struct wakeups_settings settings;
     uint32_t rank;
     struct digest chain_id; /* of envelopes */
-    void (*forward)(void *context, struct bytes transaction, const struct submission *submission);
-    void *context;
+    struct sequencer *sequencer;
 };
 
 struct wakeups *wakeups_open(const struct wakeups_options *options); /* never NULL */

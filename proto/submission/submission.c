@@ -30,7 +30,7 @@ void submission_fail(struct http_request *request, enum submitted result, const 
               failures[result].more);
 }
 
-void submission_reply_busy(void *request, const char *text, uint32_t retry_ms)
+static void reply_busy(void *request, const char *text, uint32_t retry_ms)
 {
     http_fail_busy(request, text, retry_ms);
 }
@@ -72,7 +72,7 @@ bool submission_of_post(struct submission *ret, struct http_request *request)
     *ret = (struct submission){.done = on_submitted,
                                .context = request,
                                .committed = true,
-                               .busy = submission_reply_busy,
+                               .busy = reply_busy,
                                .sender = submission_sender(request)};
     if (!read_ticket(&ret->ticket, http_query_flag(request, "ticket"))) {
         http_fail(

@@ -88,7 +88,4 @@ struct sender submission_sender(const struct http_request *request);
 /* Replies to a request whose submission did not end with SUBMITTED_OK. */
 void submission_fail(struct http_request *request, enum submitted result, const char *text);
 
-/* The `busy` of a submission whose context is a request. */
-void submission_reply_busy(void *request, const char *text, uint32_t retry_ms);
-
 #endif

@@ -204,6 +204,6 @@ void recording_open(struct recording *ret,
 
 void recording_close(struct recording *recording)
 {
-    in_flight_release(recording->in_flight);
+    in_flight_free(recording->in_flight);
     pvm_close(recording->queries);
 }

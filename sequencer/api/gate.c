@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "common/dev_clock.h"
-#include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
 
 static bool is_for_other_chain(const struct http_api *api, const struct http_request *request)
@@ -58,45 +57,6 @@ static bool may_submit(const struct http_request *request)
     return is_submission(request) || strcmp(request->path, "/") == 0;
 }
 
-static struct overload_view view_load(void *context, uint32_t client)
-{
-    const struct http_api *api = context;
-
-    return sequencer_load(api->sequencer, client);
-}
-
-static void on_verdict(void *context,
-                       struct http_request *request,
-                       enum submissions_verdict verdict)
-{
-    struct http_api *api = context;
-
-    if (verdict == SUBMISSIONS_TAKEN) {
-        http_handle(request);
-    } else if (verdict == SUBMISSIONS_STOPPING) {
-        submission_fail(request, SUBMITTED_DOWN, "the sequencer is stopping");
-    } else if (is_submission(request)) {
-        api->overload_refusals++;
-        http_fail_busy(request, SUBMISSIONS_OVERLOAD_TEXT, SUBMISSIONS_RETRY_MS);
-    } else {
-        json_rpc_handle(api->rpc, request, &api->overload_refusals);
-    }
-}
-
-static void pass(struct http_api *api, struct http_request *request)
-{
-    if (may_submit(request))
-        submissions_add(api->submissions, request, http_client_number(request));
-    else
-        http_handle(request);
-}
-
-void api_gate_open(struct http_api *api, struct event_base *base)
-{
-    api->submissions = submissions_open(&(struct submissions_options){
-        .base = base, .view = view_load, .end = on_verdict, .context = api});
-}
-
 /* Without a state, each route has its own answer. */
 static bool uses_optimistic_state(const struct http_api *api, const struct http_request *request)
 {
@@ -135,7 +95,7 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
         submission_sender(request).is_public)
         return false;
     if (lag_us == 0)
-        pass(api, request);
+        http_handle(request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)
         return false;
     else if (is_submission(request)) /* this code tells clients that nothing was ordered */

@@ -23,47 +23,27 @@
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 
-static void on_broadcast(void *context,
-                         enum submitted result,
-                         const struct receipt *receipt,
-                         const char *text)
+static void answer_data(struct submit *submit)
 {
-    (void)receipt;
-    if (result == SUBMITTED_OK) {
-        http_reply_json(context, 200, json_string("OK"));
-    } else {
-        submission_fail(context, result, text);
-    }
+    if (submit->result != SUBMITTED_OK)
+        api_fail_submit(submit);
+    else if (strcmp(submit->request->path, "/broadcast") == 0)
+        http_reply_json(submit->request, 200, json_string("OK"));
+    else
+        http_reply_value(submit->request, "Operation submitted");
 }
 
-static void on_operation(void *context,
-                         enum submitted result,
-                         const struct receipt *receipt,
-                         const char *text)
+/* The transaction of a body {"data": hex}. */
+static bool read_data(struct submit *submit)
 {
-    (void)receipt;
-    if (result == SUBMITTED_OK) {
-        http_reply_value(context, "Operation submitted");
-    } else {
-        submission_fail(context, result, text);
-    }
-}
-
-/* The transaction of a body {"data": hex} goes to consensus. */
-static void submit(struct http_api *api,
-                   struct http_request *request,
-                   void (*done)(void *, enum submitted, const struct receipt *, const char *))
-{
+    const struct http_api *api = submit->context;
+    struct http_request *request = submit->request;
     struct error_line syntax;
     json_t *body = text_json_parse(request->body, JSON_DECODE_ANY, "body", &syntax);
-    const struct submission submission = {.done = done,
-                                          .context = request,
-                                          .busy = submission_reply_busy,
-                                          .sender = submission_sender(request)};
     size_t count;
     const char *digits = json_rpc_digits(&count, json_object_get(body, "data"));
     const size_t len = count / 2;
-    uint8_t *transaction = malloc(len + 1);
+    uint8_t *transaction = submit->memory = malloc(len + 1);
 
     CHECK(transaction != NULL);
     if (body == NULL) {
@@ -76,31 +56,46 @@ static void submit(struct http_api *api,
         http_fail(request, len == 0 ? 400 : 413, "bad_transaction",
                   "data: %zu bytes, expected 1 to %u", len, TRANSACTION_BYTES_MAX);
     } else {
-        const uint32_t wrapper = sequencer_wrapper(api->sequencer);
-
-        http_charge(request, submission_messages((struct bytes){transaction, len}, wrapper) - 1);
-        sequencer_submit(api->sequencer, http_client_number(request), transaction, len,
-                         &submission);
+        submit->transaction = (struct bytes){transaction, len};
+        submit->submission.sender = submission_sender(request);
+        http_charge(request,
+                    submission_messages(submit->transaction, sequencer_wrapper(api->sequencer)) -
+                        1);
     }
-    free(transaction);
     json_decref(body);
+    return submit->transaction.len > 0;
 }
 
-static void post_broadcast(void *context, struct http_request *request)
+static void post_data(void *context, struct http_request *request)
 {
-    submit(context, request, on_broadcast);
+    static const struct submit_route route = {.read = read_data, .answer = answer_data};
+
+    submit_request(((struct http_api *)context)->sequencer, &route, context, request);
 }
 
-static void post_operations(void *context, struct http_request *request)
+/* Each of its transactions becomes a submission. */
+static bool read_rpc(struct submit *submit)
 {
-    submit(context, request, on_operation);
+    json_rpc_handle(((struct http_api *)submit->context)->rpc, submit->request, NULL);
+    return false;
+}
+
+/* Overload refuses only the request's transactions, and not its reads. */
+static void refuse_rpc(struct submit *submit)
+{
+    struct http_api *api = submit->context;
+
+    if (submit->result == SUBMITTED_BUSY)
+        json_rpc_handle(api->rpc, submit->request, &api->overload_refusals);
+    else
+        api_fail_submit(submit);
 }
 
 static void post_rpc(void *context, struct http_request *request)
 {
-    struct http_api *api = context;
+    static const struct submit_route route = {.read = read_rpc, .answer = refuse_rpc};
 
-    json_rpc_handle(api->rpc, request, NULL);
+    submit_request(((struct http_api *)context)->sequencer, &route, context, request);
 }
 
 /* ---- what the rollup has --------------------------------------------------------------------- */
@@ -462,7 +457,7 @@ static void write_outcomes(FILE *stream,
          "Requests that wait for an outcome or a pre-block."},
         {"waiting_wakeups_total", "counter", (double)waits_asked(api->waits),
          "Times that progress woke one."},
-        {"queued_submissions", "gauge", submissions_count(api->submissions),
+        {"queued_submissions", "gauge", submit_queue_count(sequencer_queue(api->sequencer)),
          "Submissions that wait for the admission check."},
         {"overload_refusals_total", "counter", (double)api->overload_refusals,
          "Submissions refused because the sequencer was overloaded."},
@@ -554,8 +549,8 @@ static bool is_added_by_observer(const struct http_request *request, const char 
     }
 
 static const struct http_route routes[] = {
-    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX, HTTP_ANY_QUERY},
-    {"POST", "/operations", post_operations, BODY_BYTES_MAX, HTTP_ANY_QUERY},
+    {"POST", "/broadcast", post_data, BODY_BYTES_MAX, HTTP_ANY_QUERY},
+    {"POST", "/operations", post_data, BODY_BYTES_MAX, HTTP_ANY_QUERY},
     {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX, HTTP_ANY_QUERY},
     {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX,
      "after timeout_ms * final preblock"},
@@ -601,7 +596,7 @@ static void on_progress(void *context)
 
     (void)sequencer_lag_us(api->sequencer); /* notices when a lag begins and ends */
     if (sequencer_is_wrapped(api->sequencer)) guest_levels_note(&api->levels, api->ahead);
-    submissions_note_execution(api->submissions);
+    submit_queue_note_execution(sequencer_queue(api->sequencer));
     waits_note_progress(api->waits);
     outcome_streams_wake(api->streams);
 }
@@ -650,7 +645,6 @@ enum status http_api_open(struct http_api **ret_api,
     api->ahead = sequencer_ahead(sequencer);
     api->waits = waits_new(base, sequencer, api);
     api->injections = injections_new(INJECTIONS_BYTES_MAX);
-    api_gate_open(api, base);
     api->streams = outcome_streams_new(base, sequencer);
     ahead_watch(api->ahead, on_progress, api);
     *ret_api = api;
@@ -662,7 +656,7 @@ void http_api_close(struct http_api *api)
     if (api == NULL) return;
     ahead_watch(api->ahead, NULL, NULL);
     waits_close(api->waits);
-    submissions_close(api->submissions); /* after the waits, which add to it */
+    submit_refuse_queued(api->sequencer); /* after the waits, which add to them */
     outcome_streams_close(api->streams);
     name_lists_close(api);
     injections_close(api->injections);

@@ -7,7 +7,6 @@
 #include "sequencer/api/http_api.h"
 #include "sequencer/api/injections.h"
 #include "sequencer/api/outcome_streams.h"
-#include "sequencer/api/submissions.h"
 #include "sequencer/api/waits.h"
 #include "sequencer/rows/rows.h"
 
@@ -19,7 +18,6 @@ struct http_api {
     struct json_rpc *rpc;
     struct access_guard *guard;
     struct waits *waits;
-    struct submissions *submissions;
     uint64_t overload_refusals;
     struct outcome_streams *streams;
     struct injections *injections;
@@ -134,7 +132,6 @@ void api_history(char ret_text[HTTP_HEADER_BYTES_MAX + 1], const struct http_api
 /* The server's intercept. */
 bool api_gate(void *context, struct http_request *request);
 void api_name_rollup(void *context, struct http_request *request); /* its before_reply */
-void api_gate_open(struct http_api *api, struct event_base *base);
 
 /* state_routes.c */
 void api_get_state(void *context, struct http_request *request);
@@ -148,6 +145,7 @@ void api_get_tables(void *context, struct http_request *request);
 void api_get_rows(void *context, struct http_request *request);
 
 /* transaction_routes.c */
+void api_fail_submit(struct submit *submit); /* the context of a queued one is the API */
 void api_post_transaction(void *context, struct http_request *request);
 void api_post_dry_run(void *context, struct http_request *request);
 

@@ -9,7 +9,6 @@
 #include "common/json_hex.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/long_ids.h"
-#include "sequencer/api/submissions.h"
 
 /* Reads under way at once; each holds a stream of pre-blocks. */
 #define READS_MAX 8u
@@ -131,37 +130,26 @@ static const json_t *parameter(const json_t *parameters, size_t at, const char *
 
 /* ---- sequencer_append ------------------------------------------------------------------------ */
 
-static void on_appended(void *context,
-                        enum submitted result,
-                        const struct receipt *receipt,
-                        const char *text)
-{
-    struct call *call = context;
-
-    switch (result) {
-    case SUBMITTED_OK:
-        call_result(call, json_integer((json_int_t)receipt->index));
-        break;
-    case SUBMITTED_REFUSED:
-        call_fail(call, RPC_REFUSED, text);
-        break;
-    case SUBMITTED_BUSY:
-        call_fail(call, RPC_BUSY, text);
-        break;
-    case SUBMITTED_DOWN:
-        call_fail(call, RPC_DOWN, text);
-        break;
-    case SUBMITTED_UNCERTAIN:
-        call_fail(call, RPC_UNCERTAIN, text);
-        break;
-    }
-}
-
-static void on_append_busy(void *call, const char *text, uint32_t retry_ms)
+static void call_busy(struct call *call, const char *text, uint32_t retry_ms)
 {
     call_done(call, "error",
               json_pack("{s:i, s:s, s:{s:I}}", "code", (int)RPC_BUSY, "message", text, "data",
                         "retry_after_ms", (json_int_t)retry_ms));
+}
+
+static void answer_append(struct submit *submit)
+{
+    static const enum rpc_error codes[] = {[SUBMITTED_REFUSED] = RPC_REFUSED,
+                                           [SUBMITTED_BUSY] = RPC_BUSY,
+                                           [SUBMITTED_DOWN] = RPC_DOWN,
+                                           [SUBMITTED_UNCERTAIN] = RPC_UNCERTAIN};
+
+    if (submit->result == SUBMITTED_OK)
+        call_result(submit->context, json_integer((json_int_t)submit->receipt.index));
+    else if (submit->retry_ms > 0)
+        call_busy(submit->context, submit->text, submit->retry_ms);
+    else
+        call_fail(submit->context, codes[submit->result], submit->text);
 }
 
 const char *json_rpc_digits(size_t *ret_count, const json_t *data)
@@ -192,11 +180,7 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
     size_t count;
     const char *digits = json_rpc_digits(&count, parameter(parameters, 0, "data"));
     const size_t len = count / 2;
-    const struct submission submission = {.done = on_appended,
-                                          .context = call,
-                                          .committed = true,
-                                          .busy = on_append_busy,
-                                          .sender = submission_sender(call->exchange->request)};
+    static const struct submit_route route = {.answer = answer_append};
     uint8_t *transaction = malloc(len + 1);
 
     CHECK(transaction != NULL);
@@ -211,11 +195,11 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
         call_fail(call, RPC_DOWN, SEQUENCER_LAG_TEXT);
     } else if (call->exchange->refusals != NULL) {
         ++*call->exchange->refusals;
-        on_append_busy(call, SUBMISSIONS_OVERLOAD_TEXT, SUBMISSIONS_RETRY_MS);
+        call_busy(call, OVERLOAD_TEXT, OVERLOAD_RETRY_MS);
     } else {
         charge_for_guest(rpc, call->exchange, (struct bytes){transaction, len});
-        sequencer_submit(rpc->sequencer, http_client_number(call->exchange->request), transaction,
-                         len, &submission);
+        submit_transaction(rpc->sequencer, &route, call, call->exchange->request,
+                           (struct bytes){transaction, len});
     }
     free(transaction);
 }

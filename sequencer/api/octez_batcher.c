@@ -1,4 +1,4 @@
-/* An injection becomes one transaction, which takes the same way as any other. */
+/* An injection becomes one transaction, which takes the same path as any other. */
 #include <stdlib.h>
 #include <strings.h>
 
@@ -208,39 +208,24 @@ static void wait_for(struct injecting *injecting, waiter_answer *answer)
         waits_add(injecting->api->waits, injecting->request, answer, injecting, WAIT_MS);
 }
 
-static void on_ordered(void *context,
-                       enum submitted result,
-                       const struct receipt *receipt,
-                       const char *text)
+static void on_answer(struct submit *submit)
 {
-    struct injecting *injecting = context;
+    struct injecting *injecting = submit->context;
 
-    if (result != SUBMITTED_OK) { /* this also comes after the API is closed */
-        submission_fail(injecting->request, result, text);
+    if (submit->result != SUBMITTED_OK) {
+        api_fail_submit(submit);
         end(injecting);
         return;
     }
-    injecting->injection->receipt = *receipt;
-    injecting->index = receipt->index;
+    injecting->injection->receipt = submit->receipt;
+    injecting->index = submit->receipt.index;
     wait_for(injecting, answer_ordered);
 }
 
-static void on_busy(void *context, const char *text, uint32_t retry_ms)
+static void submit_injection(struct injecting *injecting)
 {
-    struct injecting *injecting = context;
-
-    http_fail_busy(injecting->request, text, retry_ms);
-    end(injecting);
-}
-
-static void submit(struct injecting *injecting)
-{
+    static const struct submit_route route = {.answer = on_answer};
     const struct http_api *api = injecting->api;
-    const struct submission submission = {.done = on_ordered,
-                                          .context = injecting,
-                                          .committed = true,
-                                          .busy = on_busy,
-                                          .sender = submission_sender(injecting->request)};
     const struct durable *state = request_state(api, injecting->request);
     struct injection *injection = injecting->injection;
     const size_t capacity = u64_min(injection->bytes, TRANSACTION_BYTES_MAX);
@@ -253,8 +238,8 @@ static void submit(struct injecting *injecting)
         injection->traps = guest_progress(state).traps;
         crypto_hash_one(&injection->hash, transaction, writer.len);
         injections_add(api->injections, injection);
-        sequencer_submit(api->sequencer, http_client_number(injecting->request), transaction,
-                         writer.len, &submission);
+        submit_transaction(api->sequencer, &route, injecting, injecting->request,
+                           writer_view(&writer));
     } else {
         end(injecting);
     }
@@ -295,25 +280,37 @@ static bool try_submit(void *owner, void *context, bool is_last)
         if (!is_last && waits_for_guest(injecting)) return false;
         reply_ids(injecting);
     } else if (is_last) {
-        on_busy(injecting, "an earlier copy of a message is not ordered yet", RETRY_MS);
+        http_fail_busy(injecting->request, "an earlier copy of a message is not ordered yet",
+                       RETRY_MS);
+        end(injecting);
     } else if (is_settled) {
-        submit(injecting);
+        submit_injection(injecting);
     }
     return is_settled || is_last;
 }
 
-void octez_post_injection(void *context, struct http_request *request)
+/* Its transaction becomes a submission later, because it may have to wait for an earlier copy. */
+static bool read_injection(struct submit *queued)
 {
     struct injecting *injecting = malloc(sizeof *injecting);
 
     CHECK(injecting != NULL);
-    *injecting = (struct injecting){.api = context, .request = request, .ids = json_array()};
+    *injecting =
+        (struct injecting){.api = queued->context, .request = queued->request, .ids = json_array()};
     if (!read_request(injecting)) {
         end(injecting);
-        return;
+        return false;
     }
-    http_charge(request, (uint32_t)u64_minus(json_array_size(injecting->ids), 1));
+    http_charge(queued->request, (uint32_t)u64_minus(json_array_size(injecting->ids), 1));
     wait_for(injecting, try_submit);
+    return false;
+}
+
+void octez_post_injection(void *context, struct http_request *request)
+{
+    static const struct submit_route route = {.read = read_injection, .answer = api_fail_submit};
+
+    submit_request(((struct http_api *)context)->sequencer, &route, context, request);
 }
 
 /* ---- the status ------------------------------------------------------------------------------ */

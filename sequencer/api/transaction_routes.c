@@ -1,20 +1,9 @@
 /* Submissions that are answered with their outcome, and dry runs. */
-#include <stdlib.h>
-
 #include "proto/json/json.h"
 #include "sequencer/api/internal.h"
 
 /* From the receipt on. */
 #define OUTCOME_TIMEOUT_MS 10000u
-
-struct posted {
-    struct http_api *api;
-    struct sequencer *sequencer;
-    struct http_request *request;
-    struct submission submission;
-    struct receipt receipt;
-    uint32_t wrapper; /* at the submission; it can change before the answer */
-};
 
 /* `outcome` is taken over. */
 static void reply_ordered(struct http_request *request,
@@ -28,11 +17,11 @@ static void reply_ordered(struct http_request *request,
 }
 
 /* Of a call, the copy that ran. Any other transaction runs each time, so it is the copy of the receipt. */
-static json_t *find_outcome(const struct posted *posted)
+static json_t *find_outcome(const struct http_api *api, const struct submit *submit)
 {
-    const struct outcomes_view view = ahead_outcomes(posted->api->ahead);
-    const struct bytes transaction = posted->request->body;
-    const struct place own = {posted->receipt.index, posted->receipt.position, 0};
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    const struct bytes transaction = submit->request->body;
+    const struct place own = {submit->receipt.index, submit->receipt.position, 0};
     struct outcome_id id = {.type = OUTCOME_ID_HASH};
     struct outcome_row row;
 
@@ -42,8 +31,7 @@ static json_t *find_outcome(const struct posted *posted)
                           (struct place){own.preblock, own.position, PLACE_NO_ITEM}) &&
         digest_equal(&row.outcome.hash, &id.hash) &&
         (row.outcome.status == OUTCOME_APPLIED || row.outcome.status == OUTCOME_FAILED);
-    if (is_own ||
-        (wallet_is_call(transaction) && ahead_find_call(&row, posted->api->ahead, transaction)) ||
+    if (is_own || (wallet_is_call(transaction) && ahead_find_call(&row, api->ahead, transaction)) ||
         outcomes_find(&row, &view, &id, wallet_is_call(transaction) ? (struct place){0} : own))
         return view.header->has_gap && outcomes_may_lack(&view, &row) ? json_null()
                                                                       : outcome_json(&row, &view);
@@ -54,103 +42,89 @@ static json_t *find_outcome(const struct posted *posted)
 static bool answer_for_guest(void *owner, void *context, bool is_last)
 {
     const struct http_api *api = owner;
-    struct posted *posted = context;
-    json_t *status = guest_status_json(api, &posted->receipt, posted->wrapper, is_last);
+    struct submit *submit = context;
+    json_t *status = guest_status_json(api, &submit->receipt, submit->wrapper, is_last);
 
     if (status == NULL) return false;
-    json_t *answer = receipt_to_answer(posted->request->body, &posted->receipt);
+    json_t *answer = receipt_to_answer(submit->request->body, &submit->receipt);
     json_object_set_new(answer, "outcome", json_null());
     json_object_update_new(answer, status);
-    http_reply_json(posted->request, 200, answer);
-    free(posted);
+    http_reply_json(submit->request, 200, answer);
+    submit_finish(submit);
     return true;
 }
 
-static bool answer_posted(void *owner, void *context, bool is_last)
+static bool answer_outcome(void *owner, void *context, bool is_last)
 {
     struct http_api *api = owner;
-    struct posted *posted = context;
+    struct submit *submit = context;
     const char *reason;
     const bool is_reported = ahead_features(api->ahead) != NULL;
-    const bool is_applied = is_reported && ahead_has_applied(api->ahead, posted->receipt.index);
+    const bool is_applied = is_reported && ahead_has_applied(api->ahead, submit->receipt.index);
     /* Without a state it is unknown whether the kernel reports outcomes, but only such kernels take calls. */
     const bool may_come = is_reported || (ahead_state(api->ahead, &reason) == NULL &&
-                                          wallet_is_call(posted->request->body));
+                                          wallet_is_call(submit->request->body));
 
-    waits_until(api->waits, WAIT_APPLIED, posted->receipt.index);
+    waits_until(api->waits, WAIT_APPLIED, submit->receipt.index);
     if (!is_applied && may_come && !is_last) return false;
-    reply_ordered(posted->request, &posted->receipt,
-                  is_applied ? find_outcome(posted) : json_null());
-    free(posted);
+    reply_ordered(submit->request, &submit->receipt,
+                  is_applied ? find_outcome(api, submit) : json_null());
+    submit_finish(submit);
     return true;
 }
 
-static void on_ordered(void *context,
-                       enum submitted result,
-                       const struct receipt *receipt,
-                       const char *text)
+void api_fail_submit(struct submit *submit)
 {
-    struct posted *posted = context;
-
-    if (result != SUBMITTED_OK) { /* this also comes after the API is closed */
-        submission_fail(posted->request, result, text);
-        free(posted);
-        return;
-    }
-    posted->receipt = *receipt;
-    waiter_answer *answer =
-        sequencer_is_wrapped(posted->sequencer) ? answer_for_guest : answer_posted;
-    if (!waits_ask(posted->api->waits, answer, posted, false))
-        waits_add(posted->api->waits, posted->request, answer, posted, OUTCOME_TIMEOUT_MS);
+    if (submit->stage == SUBMIT_QUEUED && submit->result == SUBMITTED_BUSY)
+        ((struct http_api *)submit->context)->overload_refusals++;
+    if (submit->retry_ms > 0)
+        http_fail_busy(submit->request, submit->text, submit->retry_ms);
+    else
+        submission_fail(submit->request, submit->result, submit->text);
 }
 
-static void on_busy(void *context, const char *text, uint32_t retry_ms)
+static void answer_post(struct submit *submit)
 {
-    struct posted *posted = context;
-
-    http_fail_busy(posted->request, text, retry_ms);
-    free(posted);
-}
-
-/* Only CHECK_BUSY comes after the API is closed. */
-static void on_checked(void *context, struct check *check, struct bytes transaction)
-{
-    struct posted *posted = context;
-    const struct submission submission = posted->submission;
-
-    if (check->result == CHECK_REPEATED) {
-        reply_ordered(posted->request, &(struct receipt){.index = check->preblock}, check->outcome);
-        free(posted);
-    } else if (check->result == CHECK_REFUSED) {
-        http_reply_json(posted->request, 422,
-                        json_pack("{s:s, s:s, s:o}", "code", "refused", "message", check->text,
-                                  "outcome", check->outcome));
-        free(posted);
+    if (submit->check.result == CHECK_REFUSED) {
+        http_reply_json(submit->request, 422,
+                        json_pack("{s:s, s:s, s:O}", "code", "refused", "message", submit->text,
+                                  "outcome", submit->check.outcome));
+    } else if (submit->result != SUBMITTED_OK) {
+        api_fail_submit(submit);
+    } else if (submit->check.result == CHECK_REPEATED) {
+        reply_ordered(submit->request, &submit->receipt, json_incref(submit->check.outcome));
+        submit_finish(submit);
     } else {
-        sequencer_forward(posted->sequencer, check, transaction, &submission);
+        const struct http_api *api = submit->context;
+        waiter_answer *answer =
+            sequencer_is_wrapped(api->sequencer) ? answer_for_guest : answer_outcome;
+
+        if (!waits_ask(api->waits, answer, submit, false))
+            waits_add(api->waits, submit->request, answer, submit, OUTCOME_TIMEOUT_MS);
     }
+}
+
+static bool read_post(struct submit *submit)
+{
+    const struct http_api *api = submit->context;
+    struct http_request *request = submit->request;
+
+    if (!submission_of_post(&submit->submission, request) ||
+        (!sequencer_is_call(api->sequencer, request->body) &&
+         resends_refuse_stale(sequencer_resends(api->sequencer), request,
+                              &submit->submission.ticket)))
+        return false;
+    submit->transaction = request->body;
+    submit->wrapper = sequencer_wrapper(api->sequencer);
+    submit->further_messages = submission_messages(request->body, submit->wrapper) - 1;
+    return true;
 }
 
 void api_post_transaction(void *context, struct http_request *request)
 {
-    struct http_api *api = context;
-    struct submission submission;
+    static const struct submit_route route = {read_post, answer_post, .awaits_outcome = true};
 
-    if (!submission_of_post(&submission, request) ||
-        (!sequencer_is_call(api->sequencer, request->body) &&
-         resends_refuse_stale(sequencer_resends(api->sequencer), request, &submission.ticket)))
-        return;
-    struct posted *posted = malloc(sizeof *posted);
-    CHECK(posted != NULL);
-    submission.done = on_ordered;
-    submission.busy = on_busy;
-    submission.context = posted;
-    *posted = (struct posted){
-        .api = api, .sequencer = api->sequencer, .request = request, .submission = submission};
-    posted->wrapper = sequencer_wrapper(api->sequencer);
-    if (sequencer_attach_resend(api->sequencer, request->body, &submission)) return;
-    http_charge(request, submission_messages(request->body, posted->wrapper) - 1);
-    sequencer_check(api->sequencer, http_client_number(request), request->body, on_checked, posted);
+    submit_request(((struct http_api *)context)->sequencer, &route, context, request);
 }
 
 static void on_dry_run(void *context, bool is_cancelled)

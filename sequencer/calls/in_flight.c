@@ -37,7 +37,6 @@ struct flight {
 TAILQ_HEAD(flights, flight);
 
 struct in_flight {
-    uint32_t references;
     uint32_t count;
     void *by_key; /* trees of <search.h> */
     void *senders;
@@ -117,18 +116,11 @@ struct in_flight *in_flight_new(void)
     CHECK(in_flight != NULL);
     TAILQ_INIT(&in_flight->sent);
     TAILQ_INIT(&in_flight->ordered);
-    return in_flight_retain(in_flight);
-}
-
-struct in_flight *in_flight_retain(struct in_flight *in_flight)
-{
-    in_flight->references++;
     return in_flight;
 }
 
-void in_flight_release(struct in_flight *in_flight)
+void in_flight_free(struct in_flight *in_flight)
 {
-    if (--in_flight->references > 0) return;
     forget(in_flight, &in_flight->sent, UINT64_MAX);
     forget(in_flight, &in_flight->ordered, UINT64_MAX);
     free(in_flight);

@@ -33,10 +33,7 @@ int sender_name_compare(const void *a, const void *b); /* for <search.h> */
 struct in_flight;
 
 struct in_flight *in_flight_new(void); /* never NULL */
-
-/* It is counted, because a member's answer can come after the sequencer has closed. */
-struct in_flight *in_flight_retain(struct in_flight *in_flight);
-void in_flight_release(struct in_flight *in_flight);
+void in_flight_free(struct in_flight *in_flight);
 
 uint32_t in_flight_count(const struct in_flight *in_flight);
 

@@ -12,7 +12,7 @@ struct limits {
     uint64_t memory_us;
 };
 
-static const struct limits lane_limits = {OVERLOAD_LATE_US, OVERLOAD_INTERVAL_US};
+static const struct limits client_limits = {OVERLOAD_LATE_US, OVERLOAD_INTERVAL_US};
 static const struct limits execution_limits = {OVERLOAD_EXECUTION_LATE_US,
                                                OVERLOAD_EXECUTION_MEMORY_US};
 
@@ -31,9 +31,9 @@ static void note(struct backlog *backlog, struct limits limits, uint64_t wait_us
     }
 }
 
-void overload_note_lane(struct backlog *lane, uint64_t wait_us, uint64_t now_us)
+void overload_note_client(struct backlog *client, uint64_t wait_us, uint64_t now_us)
 {
-    note(lane, lane_limits, wait_us, now_us);
+    note(client, client_limits, wait_us, now_us);
 }
 
 /* Pacing removes the backlog, so it has to continue for as long as it delays submissions. */
@@ -85,12 +85,12 @@ static void book(struct overload *overload, const struct overload_view *view)
         u64_min(overload->booked_until_us, view->now_us + OVERLOAD_INTERVAL_US);
 }
 
-/* A lane always gets its share of the places. Another could otherwise fill them with checks that end slowly, such as one signer's
+/* A client always gets its share of the places. Another could otherwise fill them with checks that end slowly, such as one signer's
  * trials, or refill them with a whole JSON-RPC batch in each turn. */
 static bool has_place(const struct overload_view *view)
 {
     return view->open_checks < OVERLOAD_BURST ||
-           view->open_checks - view->other_checks < OVERLOAD_BURST / (view->other_lanes + 1);
+           view->open_checks - view->other_checks < OVERLOAD_BURST / (view->other_clients + 1);
 }
 
 bool overload_may_check(struct overload *overload, const struct overload_view *view)
@@ -109,13 +109,17 @@ bool overload_may_check(struct overload *overload, const struct overload_view *v
     return may_check;
 }
 
-bool overload_refuses(const struct overload *overload,
-                      const struct overload_view *view,
-                      struct overload_submission submission)
+struct verdict overload_judge(const struct overload *overload,
+                              const struct overload_view *view,
+                              struct overload_submission submission)
 {
-    if (submission.queued + view->open_checks + view->in_flight <= OVERLOAD_BURST) return false;
-    if (is_overloaded(submission.lane, view->now_us)) return submission.wait_us > OVERLOAD_LATE_US;
-    /* A lane that execution holds makes no progress, and so would not notice. */
-    return is_overloaded(&overload->execution, view->now_us) &&
-           submission.wait_us > OVERLOAD_INTERVAL_US;
+    /* A client that waits for execution makes no progress, and so would not notice. */
+    const bool is_late = is_overloaded(submission.client, view->now_us)
+                             ? submission.wait_us > OVERLOAD_LATE_US
+                             : is_overloaded(&overload->execution, view->now_us) &&
+                                   submission.wait_us > OVERLOAD_INTERVAL_US;
+
+    if (!is_late || submission.queued + view->open_checks + view->in_flight <= OVERLOAD_BURST)
+        return VERDICT_ADMITTED;
+    return (struct verdict){VERDICT_OVERLOAD, OVERLOAD_RETRY_MS, OVERLOAD_TEXT};
 }

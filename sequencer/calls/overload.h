@@ -1,7 +1,7 @@
 /* Decides when a sequencer has more submissions than it can check or execute, and which it then refuses
  * (docs/operate/sequencer.md#overload). Reads no clock.
  *
- *   queue, with a lane for each client --> admission check --> committee --> execution
+ *   queue, in which clients take turns --> admission check --> committee --> execution
  *
  * A submission cannot be refused once a member has it. So the later stages get only as much as they finish soon, and the excess waits
  * in the queue. The wait for the committee or L1 counts nowhere, because refusals would not shorten it.
@@ -12,7 +12,8 @@
 #define SEQUENCER_CALLS_OVERLOAD_H
 
 #include <stdbool.h>
-#include <stdint.h>
+
+#include "common/verdict.h"
 
 /* These divide the second in which a call should have its outcome. A submission is late after the first time, and a pre-block after
  * the second. Lateness is overload after the interval. About half of the second is left for the committee. */
@@ -20,14 +21,17 @@
 #define OVERLOAD_EXECUTION_LATE_US 200000u
 #define OVERLOAD_INTERVAL_US       400000u
 
-/* For a while after overload, one late item continues it. That is an interval for a lane. Execution shows what was taken only after
+/* For a while after overload, one late item continues it. That is an interval for a client. Execution shows what was taken only after
  * the commit, so its time exceeds what a committee across continents needs. */
 #define OVERLOAD_EXECUTION_MEMORY_US 2000000u
 
 /* So many submissions at once are never overload. It is also the number of open checks, which keeps 16 threads busy. */
-#define OVERLOAD_BURST 64u
+#define OVERLOAD_BURST    64u
 
-/* What a stage or a lane remembers. Zeros at first. */
+#define OVERLOAD_TEXT     "the sequencer is overloaded"
+#define OVERLOAD_RETRY_MS 1000u
+
+/* What a stage or a client remembers. Zeros at first. */
 struct backlog {
     bool is_late;
     uint64_t since_us;      /* start of the present interval, */
@@ -35,18 +39,18 @@ struct backlog {
     uint64_t until_us;      /* it is overloaded before this time */
 };
 
-/* A submission has left the lane. `wait_us` is its own if it was refused, else that of the oldest one that remains, or 0. */
-void overload_note_lane(struct backlog *lane, uint64_t wait_us, uint64_t now_us);
+/* A client's submission has left the queue. `wait_us` is its own if it was refused, else that of the client's oldest one, or 0. */
+void overload_note_client(struct backlog *client, uint64_t wait_us, uint64_t now_us);
 
-/* The sequencer's work at one moment, as one lane sees it. */
+/* The sequencer's work at one moment, as one client sees it. */
 struct overload_view {
     uint64_t now_us;
     uint32_t open_checks;
-    uint32_t other_checks; /* of those, the ones of other lanes, */
-    uint32_t other_lanes;  /* and how many lanes have them */
-    uint32_t in_flight;    /* calls that are admitted and not executed */
-    uint64_t admitted;     /* since the start */
-    uint64_t executed;     /* index of the last executed pre-block */
+    uint32_t other_checks;  /* of those, the ones of other clients, */
+    uint32_t other_clients; /* and how many clients have them */
+    uint32_t in_flight;     /* calls that are admitted and not executed */
+    uint64_t admitted;      /* since the start */
+    uint64_t executed;      /* index of the last executed pre-block */
     uint64_t executed_age_us;
     uint64_t next_wait_us; /* of the pre-block after it; 0: it has not come, or waits for L1 */
 };
@@ -71,18 +75,18 @@ struct overload {
 /* Call it whenever a pre-block was executed, and at each L1 head. */
 void overload_note_execution(struct overload *overload, const struct overload_view *view);
 
-/* Whether the lane's next submission may be checked. */
+/* Whether the client's next submission may be checked. */
 bool overload_may_check(struct overload *overload, const struct overload_view *view);
 
 struct overload_submission {
-    const struct backlog *lane;
+    const struct backlog *client;
     uint64_t wait_us;
-    uint32_t queued; /* in all lanes, with this one */
+    uint32_t queued; /* of all clients, with this one */
 };
 
-/* For the oldest submission of a lane. One that is not late is never refused, so refusals end as soon as the load falls. */
-bool overload_refuses(const struct overload *overload,
-                      const struct overload_view *view,
-                      struct overload_submission submission);
+/* For the oldest submission of a client. One that is not late is never refused, so refusals end as soon as the load falls. */
+struct verdict overload_judge(const struct overload *overload,
+                              const struct overload_view *view,
+                              struct overload_submission submission);
 
 #endif

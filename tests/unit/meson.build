@@ -81,7 +81,7 @@ test('shares',
 
 test('admission',
   executable('test_admission', 'sequencer/test_admission.c', '../kernel/calls_rig.c', '../kernel/bridge_model.c',
-    c_args: kernel_calls_args, link_depends: kernel_calls_library,
+    c_args: kernel_calls_args, link_depends: kernel_calls_library, link_args: '-Wl,--wrap=http_client_number',
     include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
   suite: ['unit', 'quick', 'sanitize'], timeout: 300)
 

@@ -5,9 +5,8 @@
 #include <semaphore.h>
 #include <time.h>
 
-#include "sequencer/admission_check.h"
 #include "sequencer/ahead/internal.h"
-#include "sequencer/held.h"
+#include "sequencer/internal.h"
 #include "tests/kernel/calls_rig.h"
 
 #define CHECKS 300u /* more than can have started */
@@ -53,7 +52,7 @@ static int tear_down(void **unused)
 {
     (void)unused;
     if (admission != NULL) admission_close(admission);
-    ahead_close(ahead);
+    if (ahead != NULL) ahead_close(ahead);
     event_base_free(base);
     (void)calls_end_with_results();
     for (uint32_t i = 0; i < CHECKS; i++)
@@ -61,19 +60,26 @@ static int tear_down(void **unused)
     return 0;
 }
 
-static void on_checked(void *call, struct check *check, struct bytes transaction)
+static void on_checked(struct check *check)
 {
-    assert_memory_equal(transaction.data, ((struct blob *)call)->data, transaction.len);
+    const ptrdiff_t call = (struct blob *)check->context - calls;
+
     assert_int_equal(check->is_in_flight, check->result == CHECK_ADMITTED);
     json_decref(check->outcome);
-    results[(struct blob *)call - calls] = check->result;
-    places[(struct blob *)call - calls] = ended++;
+    results[call] = check->result;
+    places[call] = ended++;
 }
 
-static void ask(struct blob *call)
+static void ask(struct blob *call, uint32_t client)
 {
-    asked++;
-    admission_check(admission, 0, (struct bytes){call->data, call->len}, on_checked, call);
+    static struct check checks[CHECKS];
+
+    checks[asked] = (struct check){.transaction = {call->data, call->len},
+                                   .client = client,
+                                   .is_first = true,
+                                   .done = on_checked,
+                                   .context = call};
+    admission_check(admission, &checks[asked++]);
 }
 
 static void wait_for_checks(uint32_t count)
@@ -144,7 +150,7 @@ static void test_concurrent_checks_end_in_order(void **unused)
     for (uint32_t i = 0; i < CHECKS; i++) {
         calls[i] = i < 6 ? sign(0, CALLS_POOL / 3 - 10000) : sign((uint8_t)(1 + i % 100), 0);
         if (i % 7 == 6) calls[i].data[57] ^= 1;
-        ask(&calls[i]);
+        ask(&calls[i], 0);
     }
     wait_for_checks(CHECKS);
     for (uint32_t i = 0; i < CHECKS; i++)
@@ -166,7 +172,7 @@ static void test_a_sender_does_not_stall_others(void **unused)
     ahead->workers = runner_open(base, "worker", 1); /* so that jobs end in their order */
     for (uint32_t i = 0; i < CHECKS; i++) {
         calls[i] = sign(i == CHECKS - 1, 100000);
-        ask(&calls[i]);
+        ask(&calls[i], 0);
     }
     wait_for_checks(CHECKS);
     runner_close(ahead->workers);
@@ -181,9 +187,9 @@ static void test_a_slow_check_admits_no_copy(void **unused)
 {
     (void)unused;
     calls[0] = sign(0, 0);
-    ask(&calls[0]);
+    ask(&calls[0], 0);
     block_threads(ahead->workers);
-    ask(&calls[0]);
+    ask(&calls[0], 0);
     wait_for_checks(1);
     assert_int_equal(results[0], CHECK_ADMITTED);
     order(&calls[0], 1);
@@ -194,7 +200,7 @@ static void test_a_slow_check_admits_no_copy(void **unused)
 
     /* With a call in flight, the pool would not cover this one. */
     calls[1] = sign(0, calls_number("/state/app/pool"));
-    ask(&calls[1]);
+    ask(&calls[1], 0);
     wait_for_checks(3);
     assert_int_equal(results[1], CHECK_ADMITTED);
 }
@@ -205,10 +211,10 @@ static void test_a_slow_check_keeps_no_other_sender_in_flight(void **unused)
     (void)unused;
     calls[0] = sign(0, 0);
     calls[1] = sign(1, 0);
-    ask(&calls[0]);
+    ask(&calls[0], 0);
     wait_for_checks(1);
     block_threads(ahead->workers);
-    ask(&calls[1]);
+    ask(&calls[1], 0);
     order(&calls[0], 1);
     struct wallet_call call;
     CHECK(wallet_call_decode(&call, (struct bytes){calls[0].data, calls[0].len}));
@@ -227,7 +233,7 @@ static void test_preblocks_run_beside_checks(void **unused)
     }
     for (uint32_t first = 0; first < 120; first += 30) {
         for (uint32_t i = first; i < first + 15; i++)
-            ask(&calls[i]);
+            ask(&calls[i], 0);
         order(&calls[first], 30);
     }
     wait_for_checks(asked);
@@ -238,7 +244,7 @@ static void test_open_checks_end_at_the_close(void **unused)
     (void)unused;
     for (uint32_t i = 0; i < CHECKS; i++) {
         calls[i] = sign((uint8_t)i, 0);
-        ask(&calls[i]);
+        ask(&calls[i], 0);
     }
     admission_close(admission);
     admission = NULL;
@@ -247,40 +253,31 @@ static void test_open_checks_end_at_the_close(void **unused)
         assert_int_equal(results[i], CHECK_BUSY);
 }
 
-static void expect_load(const struct held *held, uint32_t client, struct overload_view expected)
+static void expect_load(uint32_t client, struct overload_view expected)
 {
-    const struct overload_view load = held_load(held, client);
+    const struct overload_view load = admission_load(admission, client);
 
     assert_int_equal(load.open_checks, expected.open_checks);
     assert_int_equal(load.other_checks, expected.other_checks);
-    assert_int_equal(load.other_lanes, expected.other_lanes);
+    assert_int_equal(load.other_clients, expected.other_clients);
 }
 
 static void test_open_checks_are_counted_for_each_client(void **unused)
 {
-    uint64_t counts[CHECK_RESULTS] = {0};
-    struct held *held = held_open(base, ahead, counts);
-
     (void)unused;
     for (uint32_t i = 0; i < 5; i++) {
         calls[i] = sign((uint8_t)i, 0);
-        held_check(held, i < 3 ? 1 : 2, (struct bytes){calls[i].data, calls[i].len}, on_checked,
-                   &calls[i]);
+        ask(&calls[i], i < 3 ? 1 : 2);
     }
-    expect_load(held, 1,
-                (struct overload_view){.open_checks = 5, .other_checks = 2, .other_lanes = 1});
-    expect_load(held, 3,
-                (struct overload_view){.open_checks = 5, .other_checks = 5, .other_lanes = 2});
+    expect_load(1, (struct overload_view){.open_checks = 5, .other_checks = 2, .other_clients = 1});
+    expect_load(3, (struct overload_view){.open_checks = 5, .other_checks = 5, .other_clients = 2});
     wait_for_checks(5);
-    expect_load(held, 1, (struct overload_view){0});
-    held_close(held);
+    expect_load(1, (struct overload_view){0});
 }
 
 /* One client has the calls of many senders, and the last call is another client's. */
 static void test_a_client_does_not_stall_others(void **unused)
 {
-    uint64_t counts[CHECK_RESULTS] = {0};
-    struct held *held = held_open(base, ahead, counts);
     struct runner *workers = ahead->workers;
 
     (void)unused;
@@ -288,12 +285,10 @@ static void test_a_client_does_not_stall_others(void **unused)
     block_threads(ahead->workers);
     for (uint32_t i = 0; i <= OVERLOAD_BURST; i++) {
         calls[i] = sign((uint8_t)i, 0);
-        held_check(held, i < OVERLOAD_BURST ? 1 : 2, (struct bytes){calls[i].data, calls[i].len},
-                   on_checked, &calls[i]);
+        ask(&calls[i], i < OVERLOAD_BURST ? 1 : 2);
     }
     release_threads();
     wait_for_checks(OVERLOAD_BURST + 1);
-    held_close(held);
     runner_close(ahead->workers);
     ahead->workers = workers;
     assert_in_range(places[OVERLOAD_BURST], 0, 2); /* one check can start before the blockers */
@@ -320,7 +315,7 @@ static void test_outcomes_do_not_wait_for_dry_runs(void **unused)
             ahead_query(ahead, AHEAD_FOR_READER, 0, (struct bytes){calls[0].data, calls[0].len});
         query_run(queries[i], OUTCOME_MODE_DRY_RUN, on_dry_run, &dry_runs);
     }
-    ask(&calls[0]);
+    ask(&calls[0], 0);
     wait_for_checks(1);
     order(calls, 2);
     const uint32_t before_the_outcome = dry_runs;
@@ -333,6 +328,99 @@ static void test_outcomes_do_not_wait_for_dry_runs(void **unused)
     }
     assert_int_equal(results[0], CHECK_ADMITTED);
     assert_int_equal(before_the_outcome, 0);
+}
+
+/* ---- whole submissions ----------------------------------------------------------------------- */
+
+static struct submission forwarded[4];
+static uint32_t forwarded_count;
+static struct submit answers[8]; /* as each record was at its answer */
+
+uint32_t one_client(const struct http_request *request) __asm__("__wrap_http_client_number");
+uint32_t one_client(const struct http_request *request)
+{
+    (void)request;
+    return 0;
+}
+
+static void forward(struct consensus *unused,
+                    const uint8_t *data,
+                    size_t len,
+                    const struct submission *submission)
+{
+    (void)unused, (void)data, (void)len;
+    forwarded[forwarded_count++] = *submission;
+}
+
+static bool read_call(struct submit *submit)
+{
+    const struct blob *call = submit->context;
+
+    submit->transaction = (struct bytes){call->data, call->len};
+    return true;
+}
+
+static void note_answer(struct submit *submit)
+{
+    answers[ended++] = *submit;
+}
+
+static void post(struct sequencer *sequencer, struct blob *call, uint32_t forwarded_then)
+{
+    static const struct submit_route route = {.read = read_call, .answer = note_answer};
+    static struct http_request request;
+
+    submit_request(sequencer, &route, call, &request);
+    while (forwarded_then > 0 &&
+           (forwarded_count < forwarded_then || submit_queue_count(sequencer->queue) > 0))
+        event_base_loop(base, EVLOOP_ONCE);
+}
+
+/* A copy of a call waits until the member has refused the first. Then the sequencer stops, with a submission at each stage. */
+static void test_each_submission_is_answered_once(void **unused)
+{
+    static const struct consensus_ops ops = {.submit = forward};
+    static const struct committee committee;
+    static const int expected[][2] = {{SUBMIT_FORWARDED, SUBMITTED_DOWN},
+                                      {SUBMIT_QUEUED, SUBMITTED_DOWN},
+                                      {SUBMIT_CHECKING, SUBMITTED_BUSY},
+                                      {SUBMIT_DELAYED, SUBMITTED_BUSY},
+                                      {SUBMIT_FORWARDED, SUBMITTED_UNCERTAIN}};
+    struct sequencer *sequencer =
+        sequencer_open(base, &(struct sequencer_options){.committee = &committee,
+                                                         .consensus = &(struct consensus){&ops},
+                                                         .rollup_node.host = "127.0.0.1",
+                                                         .batching_keys = 1,
+                                                         .sequencers = 1});
+
+    (void)unused;
+    admission_close(admission);
+    submit_close(sequencer);
+    ahead_close(sequencer->ahead);
+    sequencer->ahead = ahead; /* which has a state */
+    ahead->shared.options.chain = sequencer->chain;
+    submit_open(sequencer);
+    calls[0] = sign(0, 0);
+    calls[1] = sign(1, 0);
+    post(sequencer, &calls[0], 1);
+    post(sequencer, &calls[0], 1);
+    forwarded[0].done(forwarded[0].context, SUBMITTED_DOWN, NULL, "");
+    while (forwarded_count < 2)
+        event_base_loop(base, EVLOOP_ONCE);
+    block_threads(ahead->workers);
+    post(sequencer, &calls[1], 2);
+    post(sequencer, &calls[0], 2);
+    post(sequencer, &calls[1], 0);
+    release_threads();
+    submit_refuse_queued(sequencer);
+    sequencer_close(sequencer);
+    admission = NULL, ahead = NULL;
+    forwarded[1].done(forwarded[1].context, SUBMITTED_UNCERTAIN, NULL, "");
+    assert_int_equal(ended, 5);
+    for (uint32_t i = 0; i < ended; i++) {
+        assert_int_equal(answers[i].stage, expected[i][0]);
+        assert_int_equal(answers[i].result, expected[i][1]);
+    }
 }
 
 int main(void)
@@ -349,6 +437,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_client_does_not_stall_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_outcomes_do_not_wait_for_dry_runs, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_each_submission_is_answered_once, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -204,41 +204,20 @@ static void each_drop_is_counted_once_and_logged_in_time(void **state)
     assert_int_equal(drops.transactions.logged, 3);
 }
 
-static enum submitted members_answer;
-
-static void submit(struct consensus *consensus,
-                   const uint8_t *transaction,
-                   size_t len,
-                   const struct submission *submission)
-{
-    (void)consensus;
-    (void)transaction;
-    (void)len;
-    submission->done(submission->context, members_answer, NULL, "");
-}
-
-static void on_done(void *is_admitted,
-                    enum submitted result,
-                    const struct receipt *receipt,
-                    const char *text)
-{
-    (void)receipt;
-    (void)text;
-    *(bool *)is_admitted = result != SUBMITTED_BUSY;
-}
+static bool is_taken; /* by a member */
 
 static bool admits(struct backpressure *backpressure,
                    uint32_t messages,
                    uint64_t ordered,
                    uint64_t runs)
 {
-    static const struct consensus_ops ops = {.submit = submit};
-    bool is_admitted = false;
+    const struct backpressure_load load = {
+        .bytes = 1, .messages = messages, .ordered_messages = ordered, .runs = runs};
+    struct reservation reservation = {0};
+    const struct verdict verdict = backpressure_judge(backpressure, &reservation, &load);
 
-    backpressure_submit(backpressure, &(struct consensus){.ops = &ops}, text_view("x"),
-                        (struct backpressure_load){false, messages, ordered, runs},
-                        &(struct submission){.done = on_done, .context = &is_admitted}, false);
-    return is_admitted;
+    if (!is_taken) backpressure_give_back(backpressure, &reservation);
+    return verdict.reason == VERDICT_ADMIT;
 }
 
 static struct backpressure *start(uint32_t levels, uint8_t mode)
@@ -258,7 +237,6 @@ static void the_guest_may_be_behind_by_half_of_the_backlogs_levels(void **state)
                         *unlimited = start(0, CONFIG_MODE_DAL);
 
     (void)state;
-    members_answer = SUBMITTED_DOWN; /* which leaves nothing reserved */
     assert_true(admits(inbox, 1, 999, 6000));
     assert_false(admits(inbox, 1, 1000, 6000));
     assert_true(admits(inbox, 256, 0, 6489));
@@ -267,7 +245,7 @@ static void the_guest_may_be_behind_by_half_of_the_backlogs_levels(void **state)
     assert_false(admits(dal, 1, 0, 15000));
     assert_true(admits(unlimited, 256, 0, 1000000));
 
-    members_answer = SUBMITTED_OK;
+    is_taken = true;
     assert_true(admits(least, 1200, 0, 500));
     assert_false(admits(least, 1, 0, 0));
     backpressure_note_preblock(least, &(struct preblock){.index = 1}, 1200);

@@ -22,15 +22,9 @@ static void close_stream(struct consensus_stream *stream)
 
 static enum submitted submitted;
 
-static void on_submitted(void *context,
-                         enum submitted result,
-                         const struct receipt *receipt,
-                         const char *text)
+static void on_submitted(struct submit *submit)
 {
-    (void)context;
-    (void)receipt;
-    (void)text;
-    submitted = result;
+    submitted = submit->result;
 }
 
 static void submit(struct consensus *consensus,
@@ -91,7 +85,7 @@ static const char *unready_with_rollup_up(struct sequencer *sequencer)
 
 static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(void **state)
 {
-    const struct submission submission = {.done = on_submitted};
+    const struct submit_route route = {.answer = on_submitted};
     struct sequencer *sequencer = *state;
 
     sequencer->rollup.has_state = true;
@@ -99,7 +93,7 @@ static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(v
     assert_string_equal(unready_with_rollup_up(sequencer),
                         "no consensus node gives pre-blocks of this committee; the log says why");
     posting_take_head(sequencer->posting, NULL);
-    sequencer_submit(sequencer, 0, (const uint8_t *)"x", 1, &submission);
+    submit_own(sequencer, &route, NULL, text_view("x"));
     assert_int_equal(submitted, SUBMITTED_OK);
     follow.on_ended(
         follow.context,
@@ -108,7 +102,7 @@ static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(v
                         "pre-blocks that the rollup needs cannot be had: pre-block 2 is not kept "
                         "any more: the oldest id is 518");
     /* And nobody is told that a transaction is on its way there. */
-    sequencer_submit(sequencer, 0, (const uint8_t *)"x", 1, &submission);
+    submit_own(sequencer, &route, NULL, text_view("x"));
     assert_int_equal(submitted, SUBMITTED_DOWN);
 }
 

@@ -73,42 +73,14 @@ static void a_refusal_names_the_time_at_which_the_address_passes(void **state)
 
 /* ---- in backpressure ------------------------------------------------------------------------- */
 
-static enum submitted members_answer;
-
-static void submit(struct consensus *consensus,
-                   const uint8_t *transaction,
-                   size_t len,
-                   const struct submission *submission)
-{
-    (void)consensus;
-    (void)transaction;
-    (void)len;
-    submission->done(submission->context, members_answer, NULL, "");
-}
-
-static void on_done(void *is_admitted,
-                    enum submitted result,
-                    const struct receipt *receipt,
-                    const char *text)
-{
-    (void)receipt;
-    (void)text;
-    *(bool *)is_admitted = result != SUBMITTED_BUSY;
-}
+static struct reservation reservation;
 
 static bool admits(struct backpressure *backpressure, bool is_remote, bool is_paid)
 {
-    static const struct consensus_ops ops = {.submit = submit};
-    static const uint8_t largest[TRANSACTION_BYTES_MAX];
-    bool is_admitted = false;
+    const struct backpressure_load load = {
+        .bytes = TRANSACTION_BYTES_MAX, .sender.is_remote = is_remote, .is_paid = is_paid};
 
-    backpressure_submit(
-        backpressure, &(struct consensus){.ops = &ops}, (struct bytes){largest, sizeof largest},
-        (struct backpressure_load){.is_paid = is_paid},
-        &(struct submission){
-            .done = on_done, .context = &is_admitted, .sender.is_remote = is_remote},
-        false);
-    return is_admitted;
+    return backpressure_judge(backpressure, &reservation, &load).reason == VERDICT_ADMIT;
 }
 
 static void note_fees(struct backpressure *backpressure, int32_t level, double fees_tez)
@@ -138,9 +110,8 @@ static void only_unpaid_remote_transactions_that_a_member_took_use_a_share(void 
     struct backpressure *backpressure = start(BACKPRESSURE_AUTO, NULL), *unlimited = start(0, NULL);
 
     (void)state;
-    members_answer = SUBMITTED_DOWN;
     assert_true(admits(backpressure, true, false));
-    members_answer = SUBMITTED_UNCERTAIN;
+    backpressure_give_back(backpressure, &reservation);
     assert_true(admits(backpressure, true, false));
     assert_false(admits(backpressure, true, false));
     assert_true(admits(backpressure, true, true) && admits(backpressure, false, false));

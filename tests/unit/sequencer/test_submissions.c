@@ -16,42 +16,52 @@
 /* ---- the queue ------------------------------------------------------------------------------- */
 
 static struct overload_view view;
-static struct http_request requests[REQUESTS];
+static struct queued requests[REQUESTS];
 static uint32_t added;
-static uint32_t verdicts[SUBMISSIONS_STOPPING + 1];
+static uint32_t verdicts[VERDICT_OVERLOAD + 1];
 
 static struct overload_view give_view(void *context, uint32_t client)
 {
     struct overload_view seen = view;
 
     (void)context;
-    seen.other_lanes = client == NEWCOMER;
+    seen.other_clients = client == NEWCOMER;
     seen.other_checks = client == NEWCOMER ? OVERLOAD_BURST : 0;
     return seen;
 }
 
-static void on_end(void *context, struct http_request *request, enum submissions_verdict verdict)
+static void on_end(struct queued *queued, const struct verdict *verdict)
 {
-    (void)context;
-    (void)request;
-    verdicts[verdict]++;
-    view.open_checks += verdict == SUBMISSIONS_TAKEN;
+    (void)queued;
+    verdicts[verdict->reason]++;
+    view.open_checks += verdict->reason == VERDICT_ADMIT;
 }
 
-static struct submissions *open_queue(struct event_base *base)
+/* Returns how many were left. */
+static uint32_t close_queue(struct submit_queue *queue)
+{
+    uint32_t left = 0;
+
+    while (submit_queue_take(queue) != NULL)
+        left++;
+    submit_queue_close(queue);
+    return left;
+}
+
+static struct submit_queue *open_queue(struct event_base *base)
 {
     view = (struct overload_view){.now_us = 1, .open_checks = OVERLOAD_BURST};
     added = 0;
     memset(verdicts, 0, sizeof verdicts);
-    return submissions_open(
-        &(struct submissions_options){.base = base, .view = give_view, .end = on_end});
+    return submit_queue_open(
+        &(struct submit_queue_options){.base = base, .view = give_view, .end = on_end});
 }
 
-static void add(struct submissions *submissions, uint32_t client, uint32_t count)
+static void add(struct submit_queue *queue, uint32_t client, uint32_t count)
 {
     while (count-- > 0) {
-        requests[added].arrived_us = view.now_us;
-        submissions_add(submissions, &requests[added++], client);
+        requests[added] = (struct queued){.client = client, .arrived_us = view.now_us};
+        submit_queue_add(queue, &requests[added++]);
     }
 }
 
@@ -66,55 +76,54 @@ static void end_check(struct event_base *base, uint64_t after_us)
 static void only_the_client_with_a_standing_backlog_is_refused(void **state)
 {
     struct event_base *base = event_base_new();
-    struct submissions *submissions = open_queue(base);
+    struct submit_queue *queue = open_queue(base);
 
     (void)state;
-    add(submissions, 1, 100);
+    add(queue, 1, 100);
     end_check(base, OVERLOAD_LATE_US + 1);
     end_check(base, OVERLOAD_INTERVAL_US - 1);
-    add(submissions, 1, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 0);
+    add(queue, 1, 1);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 0);
     end_check(base, 1);
     for (uint32_t i = 0; i < 100; i++)
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 97);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 97);
 
-    add(submissions, 2, 3);
+    add(queue, 2, 3);
     view.now_us += OVERLOAD_LATE_US + 1;
-    add(submissions, 2, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 97);
-    add(submissions, 1, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 98); /* although the loop has not run */
+    add(queue, 2, 1);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 97);
+    add(queue, 1, 1);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 98); /* although the loop has not run */
 
-    while (submissions_count(submissions) > 0)
+    while (submit_queue_count(queue) > 0)
         end_check(base, 0);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 98);
-    assert_int_equal(verdicts[SUBMISSIONS_TAKEN], 3 + 4 + 1);
-    add(submissions, 1, 1);
-    submissions_close(submissions);
-    assert_int_equal(verdicts[SUBMISSIONS_STOPPING], 1);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 98);
+    assert_int_equal(verdicts[VERDICT_ADMIT], 3 + 4 + 1);
+    add(queue, 1, 1);
+    assert_int_equal(close_queue(queue), 1);
     event_base_free(base);
 }
 
 static void a_client_gets_its_share_although_another_has_all_places(void **state)
 {
     struct event_base *base = event_base_new();
-    struct submissions *submissions = open_queue(base);
+    struct submit_queue *queue = open_queue(base);
 
     (void)state;
-    add(submissions, 1, 10);
-    add(submissions, NEWCOMER, OVERLOAD_BURST);
+    add(queue, 1, 10);
+    add(queue, NEWCOMER, OVERLOAD_BURST);
     for (uint32_t i = 0; i < OVERLOAD_BURST; i++)
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    assert_int_equal(verdicts[SUBMISSIONS_TAKEN], OVERLOAD_BURST / 2);
-    submissions_close(submissions);
+    assert_int_equal(verdicts[VERDICT_ADMIT], OVERLOAD_BURST / 2);
+    (void)close_queue(queue);
     event_base_free(base);
 }
 
 static void late_execution_holds_the_queue_and_refuses(void **state)
 {
     struct event_base *base = event_base_new();
-    struct submissions *submissions = open_queue(base);
+    struct submit_queue *queue = open_queue(base);
 
     (void)state;
     view.open_checks = 0;
@@ -123,19 +132,19 @@ static void late_execution_holds_the_queue_and_refuses(void **state)
         view.now_us += OVERLOAD_INTERVAL_US;
         view.next_wait_us += OVERLOAD_INTERVAL_US;
         view.executed++;
-        submissions_note_execution(submissions);
+        submit_queue_note_execution(queue);
     }
-    add(submissions, 1, 1);
+    add(queue, 1, 1);
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    assert_int_equal(submissions_count(submissions), 1);
+    assert_int_equal(submit_queue_count(queue), 1);
     view.now_us += OVERLOAD_INTERVAL_US + 1;
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 1); /* although its client sent nothing more */
-    add(submissions, 1, 1);
+    assert_int_equal(verdicts[VERDICT_OVERLOAD], 1); /* although its client sent nothing more */
+    add(queue, 1, 1);
     view.next_wait_us = 0;
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    assert_int_equal(verdicts[SUBMISSIONS_TAKEN], 1);
-    submissions_close(submissions);
+    assert_int_equal(verdicts[VERDICT_ADMIT], 1);
+    (void)close_queue(queue);
     event_base_free(base);
 }
 
@@ -218,7 +227,7 @@ static void overflow(struct http_api *api)
     expect_text(answer(NULL, ask(api, "/nothing", "")), " 404 "); /* all have arrived */
     for (uint32_t i = 0; i < REQUESTS; i++) {
         const char *text = answer(api->base, fds[i]);
-        const bool is_refused = strstr(text, SUBMISSIONS_OVERLOAD_TEXT) != NULL;
+        const bool is_refused = strstr(text, OVERLOAD_TEXT) != NULL;
 
         refused[i % 3] += is_refused;
         expect_text(text, is_refused && i % 3 != 2 ? " 429 " : " 200 ");

@@ -88,7 +88,7 @@ static int set_up(void **unused)
 static int tear_down(void **unused)
 {
     (void)unused;
-    in_flight_release(in_flight);
+    in_flight_free(in_flight);
     durable_close(state);
     return 0;
 }

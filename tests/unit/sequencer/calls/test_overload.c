@@ -12,7 +12,7 @@
 #define PREBLOCK_US 20000u
 #define CALLS_MAX   (1u << 18)
 
-enum { USER, STRANGER, LANES };
+enum { USER, STRANGER, CLIENTS };
 
 /* Times count from the start. */
 struct world {
@@ -32,7 +32,7 @@ struct world {
 };
 
 struct result {
-    uint32_t refused[LANES];
+    uint32_t refused[CLIENTS];
     uint32_t executed;
     uint64_t longest_us; /* from arrival to outcome */
 };
@@ -40,7 +40,7 @@ struct result {
 struct item {
     uint64_t arrived_us;
     uint64_t
-        value; /* of a check, its lane; of a call, when it is ordered; of a pre-block, its calls */
+        value; /* of a check, its client; of a call, when it is ordered; of a pre-block, its calls */
 };
 
 struct fifo {
@@ -52,8 +52,8 @@ static struct model {
     struct world world;
     struct result result;
     struct overload overload;
-    struct backlog backlogs[LANES];
-    struct fifo lanes[LANES], checks, ordering, ordered, preblocks;
+    struct backlog backlogs[CLIENTS];
+    struct fifo queues[CLIENTS], checks, ordering, ordered, preblocks;
     uint32_t turn;
     uint64_t now_us, admitted, executed_age_us, check_credit_us, execution_credit_us;
 } model;
@@ -100,39 +100,40 @@ static struct overload_view view(void)
                                   .next_wait_us = is_stalled(L1) ? 0 : wait_us(&model.preblocks)};
 }
 
-static bool refuse_first(uint32_t lane)
+static bool refuse_first(uint32_t client)
 {
     const struct overload_view now = view();
-    const struct overload_submission oldest = {&model.backlogs[lane], wait_us(&model.lanes[lane]),
-                                               count(&model.lanes[USER]) +
-                                                   count(&model.lanes[STRANGER])};
+    const struct overload_submission oldest = {
+        &model.backlogs[client], wait_us(&model.queues[client]),
+        count(&model.queues[USER]) + count(&model.queues[STRANGER])};
 
-    if (!overload_refuses(&model.overload, &now, oldest)) return false;
-    overload_note_lane(&model.backlogs[lane], oldest.wait_us, model.now_us);
-    model.result.refused[lane] += take(&model.lanes[lane]).arrived_us >= model.world.counts_from;
+    if (overload_judge(&model.overload, &now, oldest).reason == VERDICT_ADMIT) return false;
+    overload_note_client(&model.backlogs[client], oldest.wait_us, model.now_us);
+    model.result.refused[client] +=
+        take(&model.queues[client]).arrived_us >= model.world.counts_from;
     return true;
 }
 
-static void arrive(uint32_t lane, uint64_t rate, uint32_t more)
+static void arrive(uint32_t client, uint64_t rate, uint32_t more)
 {
     uint64_t calls = (model.now_us + STEP_US) * rate / SECOND - model.now_us * rate / SECOND + more;
 
     while (calls-- > 0) {
-        add(&model.lanes[lane], model.now_us, 0);
-        (void)refuse_first(lane);
+        add(&model.queues[client], model.now_us, 0);
+        (void)refuse_first(client);
     }
 }
 
 static void start_checks(void)
 {
-    while (count(&model.lanes[USER]) + count(&model.lanes[STRANGER]) > 0) {
+    while (count(&model.queues[USER]) + count(&model.queues[STRANGER]) > 0) {
         const struct overload_view now = view();
 
         if (!overload_may_check(&model.overload, &now)) return;
-        const uint32_t lane = model.turn++ % LANES;
-        if (count(&model.lanes[lane]) == 0 || refuse_first(lane)) continue;
-        add(&model.checks, take(&model.lanes[lane]).arrived_us, lane);
-        overload_note_lane(&model.backlogs[lane], wait_us(&model.lanes[lane]), model.now_us);
+        const uint32_t client = model.turn++ % CLIENTS;
+        if (count(&model.queues[client]) == 0 || refuse_first(client)) continue;
+        add(&model.checks, take(&model.queues[client]).arrived_us, client);
+        overload_note_client(&model.backlogs[client], wait_us(&model.queues[client]), model.now_us);
     }
 }
 
