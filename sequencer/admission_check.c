@@ -9,7 +9,7 @@
  * are recent and hold little memory. */
 #define STARTED_MAX 256u
 
-/* Of those, for one signer. Its trials run one at a time, so more would only wait with older states. */
+/* Of those, for one signer. Its fee tests run one at a time, so more would only wait with older states. */
 #define SIGNER_STARTED_MAX 8u
 
 _Static_assert(sizeof VERDICT_ADMITTED.text >= 3 * OUTCOME_REASON_BYTES_MAX + 160, "a reason fits");
@@ -79,7 +79,7 @@ static void make_busy(struct check *check, bool may_wait, const char *text)
         verdict_make(may_wait ? VERDICT_DELAY : VERDICT_CHECK, CHECK_RETRY_MS, "%s", text);
 }
 
-/* The kernel would run the call now. It must still do so, and take its fee, when the call is ordered. That can take a trial. */
+/* The kernel would run the call now. It must still do so, and take its fee, when the call is ordered. That can take a fee test. */
 static void admit_call(struct check *check, struct outcome outcome)
 {
     const struct ahead *ahead = check->admission->ahead;
@@ -89,11 +89,11 @@ static void admit_call(struct check *check, struct outcome outcome)
         outcome.status = OUTCOME_REFUSED;
         outcome.cause = OUTCOME_CAUSE_EXPIRED;
         refuse(check, &outcome, "the call expires in less than 30 seconds");
-    } else if (check->has_fees && check->trial == NULL &&
-               (check->trial = in_flight_new_trial(in_flight, &check->call)) != NULL) {
+    } else if (check->has_fees && check->fee_test == NULL &&
+               (check->fee_test = in_flight_new_fee_test(in_flight, &check->call)) != NULL) {
         check->is_running = true;
-        query_try(check->query, check->trial, on_ran, check);
-    } else if (in_flight_add(in_flight, &check->call, check->has_fees, check->trial,
+        query_try(check->query, check->fee_test, on_ran, check);
+    } else if (in_flight_add(in_flight, &check->call, check->has_fees, check->fee_test,
                              local_time_now())) {
         check->is_in_flight = true;
     } else {
@@ -217,7 +217,7 @@ static void end_first(struct admission *admission, struct check_queue *queue)
     admission->bytes -= check->transaction.len;
     if (check->is_first && --admission->of_client[check->client % TURNS_LANES] == 0)
         admission->clients--;
-    trial_free(check->trial);
+    fee_test_free(check->fee_test);
     query_close(check->query);
     check->done(check);
 }
@@ -228,7 +228,7 @@ static void end_checks(struct admission *admission, struct check_queue *queue)
     for (;;) {
         struct check *first = queue->started_count > 0 ? STAILQ_FIRST(&queue->checks) : NULL;
 
-        in_flight_hold(ahead_in_flight(admission->ahead), &queue->name,
+        in_flight_keep(ahead_in_flight(admission->ahead), &queue->name,
                        first != NULL ? first->settled : UINT64_MAX);
         if (first == NULL || first->is_running) break;
         judge(first);

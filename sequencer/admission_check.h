@@ -6,7 +6,7 @@
  * a call counts as in flight until the state of its sender's oldest open check has it. So a check finds each admitted call of its
  * sender either in its state or in flight.
  *
- * Senders take turns and do not wait for each other, because a trial can take long. All transactions that are no calls count as one
+ * Senders take turns and do not wait for each other, because a fee test can take long. All transactions that are no calls count as one
  * sender's, so they keep their order. */
 #ifndef SEQUENCER_ADMISSION_CHECK_H
 #define SEQUENCER_ADMISSION_CHECK_H
@@ -59,7 +59,7 @@ struct check {
     bool is_stale;        /* the state was catching up at its start */
     const char *obstacle; /* that the call had at its start */
     uint64_t settled;     /* in_flight_settled then */
-    struct trial *trial;
+    struct fee_test *fee_test;
 };
 
 struct admission *admission_open(struct ahead *ahead); /* never NULL */

@@ -40,7 +40,7 @@ static const struct outcome *ask(struct asking *asking,
     const struct query *query = asking->query;
     const struct digest kernel = verified_kernel_of(state);
 
-    /* The other transactions, those of a trial, have no signature. */
+    /* The other transactions, those of a fee test, have no signature. */
     request.is_verified = request.transaction.data == query->transaction.data &&
                           digest_equal(&kernel, &query->rules.kernel) &&
                           verified_natively(&query->rules, request.transaction);
@@ -80,14 +80,14 @@ static void run_once(void *context)
         memcpy(query->entries, outcome->entries.data, outcome->entries.len);
 }
 
-static void run_trial(void *context)
+static void run_fee_test(void *context)
 {
     struct query *query = context;
     struct asking asking;
 
     asking.query = query;
-    trial_run(query->result, pvm_durable(query->pvm), query->timestamp_ms,
-              (struct call_runner){run_call, &asking});
+    fee_test_run(query->result, pvm_durable(query->pvm), query->timestamp_ms,
+                 (struct call_runner){run_call, &asking});
 }
 
 static void run_probe(void *context)
@@ -171,10 +171,10 @@ void query_run(struct query *query, enum outcome_mode mode, query_done *done, vo
     start(query, run_once, done, context);
 }
 
-void query_try(struct query *query, struct trial *trial, query_done *done, void *context)
+void query_try(struct query *query, struct fee_test *fee_test, query_done *done, void *context)
 {
-    query->result = trial;
-    start(query, run_trial, done, context);
+    query->result = fee_test;
+    start(query, run_fee_test, done, context);
 }
 
 void query_probe(struct query *query, struct call_probe *ret_probe, query_done *done, void *context)

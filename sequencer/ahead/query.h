@@ -29,7 +29,7 @@ uint64_t query_index(const struct query *query);
  * stops, and then there is no result. */
 typedef void query_done(void *context, bool is_cancelled);
 void query_run(struct query *query, enum outcome_mode mode, query_done *done, void *context);
-void query_try(struct query *query, struct trial *trial, query_done *done, void *context);
+void query_try(struct query *query, struct fee_test *fee_test, query_done *done, void *context);
 void query_probe(struct query *query,
                  struct call_probe *ret_probe,
                  query_done *done,

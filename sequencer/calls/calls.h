@@ -5,7 +5,7 @@
  *   inputs.h           the bytes that an outcome belongs to
  *   tracker.h          follows the kernel's runs, and tells whether a call can still run
  *   in_flight.h        the calls that were admitted and have not run, with their fees
- *   trial.h            whether a sender can pay for one more of them
+ *   fee_test.h         whether a sender can pay for one more of them
  *   overload.h         when to refuse submissions, because they would wait too long
  *   committee_clock.h  the time by which the committee will order a call
  *   wakeup_plan.h      when to order a transaction, so that a timer runs */

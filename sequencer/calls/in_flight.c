@@ -5,7 +5,7 @@
 #include <sys/queue.h>
 
 /* A private state misses what others did meanwhile, and grows. After so many calls the sender starts from a new one. */
-#define TRIALS_MAX 4096u
+#define FEE_TESTS_MAX 4096u
 
 struct sender {
     struct sender_name name; /* first, for the tree */
@@ -13,9 +13,9 @@ struct sender {
     uint64_t reserved; /* their maximum fees */
     size_t bytes;
     bool is_full;  /* until no call is left */
-    bool is_risky; /* the same; a call has failed its trial */
-    uint32_t trials;
-    uint64_t held;         /* in_flight_hold */
+    bool is_risky; /* the same; a call has failed its fee test */
+    uint32_t fee_tests;
+    uint64_t kept_after;   /* in_flight_keep */
     struct durable *state; /* NULL: only `first` was added, and is tried when a second call comes */
     size_t first_len;
     uint8_t first[];
@@ -155,33 +155,35 @@ const char *in_flight_obstacle(struct in_flight *in_flight,
     return in_flight->count == IN_FLIGHT_CALLS_MAX ? "too many calls are being ordered" : NULL;
 }
 
-struct trial *in_flight_new_trial(const struct in_flight *in_flight, const struct wallet_call *call)
+struct fee_test *in_flight_new_fee_test(const struct in_flight *in_flight,
+                                        const struct wallet_call *call)
 {
     const struct sender *sender = find_sender(in_flight, call);
 
     if (sender == NULL) return NULL;
     const struct call_key key = call_key_of(call);
     if (find_flight(in_flight, &key) != NULL) return NULL;
-    struct trial *trial = malloc(sizeof *trial);
-    CHECK(trial != NULL && sender->first_len <= sizeof trial->first);
-    *trial = (struct trial){.call = *call,
-                            .reserved = sender->reserved,
-                            .state = sender->state == NULL ? NULL : durable_snapshot(sender->state),
-                            .first_len = sender->first_len};
-    memcpy(trial->first, sender->first, sender->first_len);
-    return trial;
+    struct fee_test *test = malloc(sizeof *test);
+    CHECK(test != NULL && sender->first_len <= sizeof test->first);
+    *test =
+        (struct fee_test){.call = *call,
+                          .reserved = sender->reserved,
+                          .state = sender->state == NULL ? NULL : durable_snapshot(sender->state),
+                          .first_len = sender->first_len};
+    memcpy(test->first, sender->first, sender->first_len);
+    return test;
 }
 
-/* Calls that the sender has lost since the trial began only make its verdict stricter. */
-static bool take_trial(struct in_flight *in_flight,
-                       struct sender *sender,
-                       const struct trial *trial,
-                       size_t call_bytes)
+/* Calls that the sender has lost since the fee test began only make its verdict stricter. */
+static bool take_fee_test(struct in_flight *in_flight,
+                          struct sender *sender,
+                          const struct fee_test *test,
+                          size_t call_bytes)
 {
-    if (trial == NULL || !trial->has_passed || ++sender->trials > TRIALS_MAX) return false;
+    if (test == NULL || !test->has_passed || ++sender->fee_tests > FEE_TESTS_MAX) return false;
     durable_close(sender->state);
-    sender->state = durable_snapshot(trial->state);
-    if (!sender->is_risky && !trial->is_risky) return true;
+    sender->state = durable_snapshot(test->state);
+    if (!sender->is_risky && !test->is_risky) return true;
     const size_t risked = in_flight->risked_bytes + (sender->is_risky ? 0 : sender->bytes);
     if (risked + call_bytes + in_flight->unpaid_bytes > IN_FLIGHT_RISK_BYTES_MAX) return false;
     in_flight->risked_bytes = risked;
@@ -197,7 +199,7 @@ static struct sender *add_sender(struct in_flight *in_flight,
 
     CHECK(sender != NULL);
     sender->name = sender_name_of(call);
-    sender->held = UINT64_MAX;
+    sender->kept_after = UINT64_MAX;
     sender->first_len = first.len;
     memcpy(sender->first, first.data, first.len);
     CHECK(tsearch(sender, &in_flight->senders, sender_name_compare) != NULL);
@@ -207,7 +209,7 @@ static struct sender *add_sender(struct in_flight *in_flight,
 bool in_flight_add(struct in_flight *in_flight,
                    const struct wallet_call *call,
                    bool has_fees,
-                   const struct trial *trial,
+                   const struct fee_test *test,
                    struct local_time now)
 {
     uint8_t memory[WALLET_CALL_BYTES_MAX];
@@ -220,7 +222,7 @@ bool in_flight_add(struct in_flight *in_flight,
         CHECK(flight->preblock == 0);
         TAILQ_REMOVE(&in_flight->sent, flight, link);
         flight->is_resent = true;
-    } else if (sender != NULL && has_fees && !take_trial(in_flight, sender, trial, bytes.len)) {
+    } else if (sender != NULL && has_fees && !take_fee_test(in_flight, sender, test, bytes.len)) {
         sender->is_full = true;
         return false;
     } else {
@@ -279,7 +281,7 @@ static void remove_settled(struct in_flight *in_flight)
     for (struct flight *flight = TAILQ_FIRST(&in_flight->ordered), *next; flight != NULL;
          flight = next) {
         next = TAILQ_NEXT(flight, link);
-        if (flight->preblock <= u64_min(in_flight->settled, flight->sender->held))
+        if (flight->preblock <= u64_min(in_flight->settled, flight->sender->kept_after))
             remove_flight(in_flight, &in_flight->ordered, flight);
     }
 }
@@ -295,12 +297,12 @@ uint64_t in_flight_settled(const struct in_flight *in_flight)
     return in_flight->settled;
 }
 
-void in_flight_hold(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock)
+void in_flight_keep(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock)
 {
     struct sender *const *found = tfind(name, &in_flight->senders, sender_name_compare);
 
     if (found == NULL) return;
-    const bool frees_calls = (*found)->held < u64_min(in_flight->settled, preblock);
-    (*found)->held = preblock;
+    const bool frees_calls = (*found)->kept_after < u64_min(in_flight->settled, preblock);
+    (*found)->kept_after = preblock;
     if (frees_calls) remove_settled(in_flight);
 }

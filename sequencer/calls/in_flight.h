@@ -7,7 +7,7 @@
 #define SEQUENCER_CALLS_IN_FLIGHT_H
 
 #include "sequencer/calls/committee_clock.h"
-#include "sequencer/calls/trial.h"
+#include "sequencer/calls/fee_test.h"
 
 #define IN_FLIGHT_CALLS_MAX        16384u
 #define IN_FLIGHT_SENDER_CALLS_MAX 1024u
@@ -42,16 +42,16 @@ const char *in_flight_obstacle(struct in_flight *in_flight,
                                const struct wallet_call *call,
                                struct local_time now);
 
-/* The trial that a call with fees and without an obstacle must pass; NULL if it needs none. No other call of its sender may be
+/* The fee test that a call with fees and without an obstacle must pass; NULL if it needs none. No other call of its sender may be
  * added before this one is, or is given up. */
-struct trial *in_flight_new_trial(const struct in_flight *in_flight,
-                                  const struct wallet_call *call);
+struct fee_test *in_flight_new_fee_test(const struct in_flight *in_flight,
+                                        const struct wallet_call *call);
 
-/* Adds a call that has no obstacle, that the kernel admits, and whose trial has run. False: it has an obstacle now. */
+/* Adds a call that has no obstacle, that the kernel admits, and whose fee test has run. False: it has an obstacle now. */
 bool in_flight_add(struct in_flight *in_flight,
                    const struct wallet_call *call,
                    bool has_fees,
-                   const struct trial *trial,
+                   const struct fee_test *test,
                    struct local_time now);
 
 /* No member confirmed the call, so a copy may follow at once. `may_run`: one may have taken it all the same. */
@@ -69,6 +69,6 @@ uint64_t in_flight_settled(const struct in_flight *in_flight);
 
 /* Keeps the sender's calls after this pre-block in flight, for a check whose state lacks them. UINT64_MAX: none. It has no effect on
  * a sender without calls in flight, so repeat it after in_flight_add. */
-void in_flight_hold(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock);
+void in_flight_keep(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock);
 
 #endif

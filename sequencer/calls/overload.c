@@ -86,7 +86,7 @@ static void book(struct overload *overload, const struct overload_view *view)
 }
 
 /* A client always gets its share of the places. Another could otherwise fill them with checks that end slowly, such as one signer's
- * trials, or refill them with a whole JSON-RPC batch in each turn. */
+ * fee tests, or refill them with a whole JSON-RPC batch in each turn. */
 static bool has_place(const struct overload_view *view)
 {
     return view->open_checks < OVERLOAD_BURST ||

@@ -163,7 +163,7 @@ static void test_concurrent_checks_end_in_order(void **unused)
     }
 }
 
-/* Each of the first sender's calls but one has a trial. The last call is another sender's. */
+/* Each of the first sender's calls but one has a fee test. The last call is another sender's. */
 static void test_a_sender_does_not_stall_others(void **unused)
 {
     struct runner *workers = ahead->workers;
@@ -205,7 +205,7 @@ static void test_a_slow_check_admits_no_copy(void **unused)
     assert_int_equal(results[1], CHECK_ADMITTED);
 }
 
-/* Otherwise the calls in flight, and with them the trials, would grow with the age of the oldest check. */
+/* Otherwise the calls in flight, and with them the fee tests, would grow with the age of the oldest check. */
 static void test_a_slow_check_keeps_no_other_sender_in_flight(void **unused)
 {
     (void)unused;

@@ -55,10 +55,10 @@ static struct wallet_call call_of(uint8_t sender, uint64_t nonce, const char *ac
 static bool admit_call(struct wallet_call call, bool has_fees)
 {
     if (in_flight_obstacle(in_flight, &call, now) != NULL) return false;
-    struct trial *trial = has_fees ? in_flight_new_trial(in_flight, &call) : NULL;
-    if (trial != NULL) trial_run(trial, state, 0, (struct call_runner){run, NULL});
-    const bool is_added = in_flight_add(in_flight, &call, has_fees, trial, now);
-    trial_free(trial);
+    struct fee_test *fee_test = has_fees ? in_flight_new_fee_test(in_flight, &call) : NULL;
+    if (fee_test != NULL) fee_test_run(fee_test, state, 0, (struct call_runner){run, NULL});
+    const bool is_added = in_flight_add(in_flight, &call, has_fees, fee_test, now);
+    fee_test_free(fee_test);
     return is_added;
 }
 

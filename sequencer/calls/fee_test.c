@@ -1,4 +1,4 @@
-#include "sequencer/calls/trial.h"
+#include "sequencer/calls/fee_test.h"
 
 #include <stdlib.h>
 
@@ -32,10 +32,10 @@ static bool fails_alone(const struct setting *setting, struct bytes call)
 }
 
 /* Runs a call after the sender's others. False if its result depends on the order, because it could then spend any amount. */
-static bool try_call(struct trial *trial, const struct setting *setting, struct bytes call)
+static bool try_call(struct fee_test *test, const struct setting *setting, struct bytes call)
 {
-    if (has_status(run_on(trial->state, setting, call), OUTCOME_APPLIED)) return true;
-    trial->is_risky = true;
+    if (has_status(run_on(test->state, setting, call), OUTCOME_APPLIED)) return true;
+    test->is_risky = true;
     return fails_alone(setting, call);
 }
 
@@ -55,26 +55,26 @@ static bool can_pay(const struct durable *state,
 }
 
 /* The committee can order this call first or last, so the fees of all must be there after all have run. */
-void trial_run(struct trial *trial,
-               const struct durable *served,
-               uint64_t timestamp_ms,
-               struct call_runner runner)
+void fee_test_run(struct fee_test *test,
+                  const struct durable *served,
+                  uint64_t timestamp_ms,
+                  struct call_runner runner)
 {
     const struct setting setting = {served, timestamp_ms, runner};
     uint8_t memory[WALLET_CALL_BYTES_MAX];
-    struct wallet_call probe = trial->call;
+    struct wallet_call probe = test->call;
 
-    if (__builtin_add_overflow(trial->call.max_fee, trial->reserved, &probe.max_fee)) return;
-    if (trial->state == NULL) {
-        trial->state = durable_snapshot(served);
-        if (!try_call(trial, &setting, (struct bytes){trial->first, trial->first_len})) return;
+    if (__builtin_add_overflow(test->call.max_fee, test->reserved, &probe.max_fee)) return;
+    if (test->state == NULL) {
+        test->state = durable_snapshot(served);
+        if (!try_call(test, &setting, (struct bytes){test->first, test->first_len})) return;
     }
-    trial->has_passed = try_call(trial, &setting, call_without_signature(memory, trial->call)) &&
-                        can_pay(trial->state, probe, &setting);
+    test->has_passed = try_call(test, &setting, call_without_signature(memory, test->call)) &&
+                       can_pay(test->state, probe, &setting);
 }
 
-void trial_free(struct trial *trial)
+void fee_test_free(struct fee_test *test)
 {
-    if (trial != NULL) durable_close(trial->state);
-    free(trial);
+    if (test != NULL) durable_close(test->state);
+    free(test);
 }
