@@ -95,6 +95,7 @@ nav:
       - docs/reference/http.md
       - docs/reference/grpc.md
       - docs/reference/failover.md
+      - docs/reference/limiters.md
       - docs/reference/elections.md
       - docs/reference/migration-checks.md
       - docs/reference/wrapping.md

@@ -22,7 +22,6 @@ BESIDE_CODE = sorted(page for folder in FOLDERS for page in (ROOT / folder).rglo
                      if not {"node_modules", "target", "build"} & set(page.relative_to(ROOT).parts))
 PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *MANUAL, *BESIDE_CODE]
 ARCHITECTURE = "docs/develop/architecture.md"
-WALKS = "consensus/README.md"
 RUNBOOK = "docs/operate/runbook.md"
 # Pages whose subject is earlier releases. The specification may also name one in a section that defines an old format.
 ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "consensus/migration/README.md",
@@ -190,16 +189,16 @@ def picture():
         findings.append(f"{ARCHITECTURE}: the map of folders has its floors in another order than scripts/lint.py")
 
 
-def walk(title: str) -> None:
+def walk(page: str, title: str) -> None:
     """Each row of a walk through the code names a file and a function that the file defines."""
-    section = read(ROOT / WALKS).partition(f"## {title}\n")[2].partition("\n## ")[0]
+    section = read(ROOT / page).partition(f"## {title}\n")[2].partition("\n## ")[0]
     steps = re.findall(r"^\| `([\w./-]+)` \| `(\w+)` \|", section, re.MULTILINE)
     if len(steps) < 10:
-        findings.append(f"{WALKS}: {title} has only {len(steps)} steps: this check is out of date")
+        findings.append(f"{page}: {title} has only {len(steps)} steps: this check is out of date")
     for path, function in steps:
         code = strip(read(ROOT / path)) if (ROOT / path).exists() else ""
         if not re.search(rf"^\w[^;{{}}\n]*\b{function}\([^;{{}}]*\)\n{{", code, re.MULTILINE):
-            findings.append(f"{WALKS}: {path} does not define {function}")
+            findings.append(f"{page}: {path} does not define {function}")
 
 
 def tests(page: str, least: int) -> None:
@@ -273,8 +272,9 @@ readmes()
 generated_blocks()
 files()
 picture()
-walk("The path of a transaction")
-walk("The path of a certificate")
+walk("sequencer/README.md", "The path of a transaction")
+walk("consensus/README.md", "The path of a transaction")
+walk("consensus/README.md", "The path of a certificate")
 tests("tests/README.md", 200)
 past_releases()
 sizes()
