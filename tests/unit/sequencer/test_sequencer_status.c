@@ -20,12 +20,14 @@ static void close_stream(struct consensus_stream *stream)
     (void)stream;
 }
 
-static enum submitted submitted;
+static enum submitted members_answer, submitted;
 
 static void on_submitted(struct submit *submit)
 {
     submitted = submit->result;
 }
+
+static const struct submit_route route = {.answer = on_submitted};
 
 static void submit(struct consensus *consensus,
                    const uint8_t *transaction,
@@ -35,7 +37,7 @@ static void submit(struct consensus *consensus,
     (void)consensus;
     (void)transaction;
     (void)len;
-    submission->done(submission->context, SUBMITTED_OK, &(struct receipt){0}, "");
+    submission->done(submission->context, members_answer, &(struct receipt){0}, "");
 }
 
 static bool is_up(const struct consensus *consensus)
@@ -60,6 +62,7 @@ static int open_sequencer(void **state)
         .sequencers = 1,
     };
 
+    members_answer = SUBMITTED_OK;
     *state = sequencer_open(event_base_new(), &options);
     return 0;
 }
@@ -85,7 +88,6 @@ static const char *unready_with_rollup_up(struct sequencer *sequencer)
 
 static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(void **state)
 {
-    const struct submit_route route = {.answer = on_submitted};
     struct sequencer *sequencer = *state;
 
     sequencer->rollup.has_state = true;
@@ -165,6 +167,19 @@ static void a_rollup_with_another_chain_stops_the_sequencer(void **state)
     assert_true(sequencer_has_stopped(sequencer));
 }
 
+/* The backlog has room for one of these. */
+static void only_what_may_run_stays_reserved(void **state)
+{
+    static const uint8_t large[TRANSACTION_BYTES_MAX];
+    const enum submitted results[] = {SUBMITTED_DOWN, SUBMITTED_UNCERTAIN, SUBMITTED_BUSY};
+
+    for (size_t i = 0; i < 3; i++) {
+        members_answer = i == 0 ? SUBMITTED_DOWN : SUBMITTED_UNCERTAIN;
+        submit_own(*state, &route, NULL, (struct bytes){large, sizeof large});
+        assert_int_equal(submitted, results[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +192,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down, open_sequencer,
             close_sequencer),
+        cmocka_unit_test_setup_teardown(only_what_may_run_stays_reserved, open_sequencer,
+                                        close_sequencer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
