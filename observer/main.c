@@ -54,7 +54,9 @@ static const struct config_field fields[] = {
     {"transactions_url", CONFIG_LIST, FIELD(transactions_url), "", 0, 0, NULL,
      "transaction ports of members; default: those in the committee file", 0},
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
-     "sequencer that checks submissions and serves the rollup's state; empty: none", 0},
+     "comma-separated sequencers that check submissions and serve the rollup's state, in failover "
+     "order; empty: none",
+     0},
     {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "true", 0, 0, NULL,
      "send submissions only through the sequencer, or without --sequencer-url take them only from "
      "this machine and with --accepted-tokens; false: strangers may reach the members unchecked, "
@@ -118,7 +120,7 @@ static const struct config_field fields[] = {
     MEMBERS_TLS_FIELD(struct settings, members_tls),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"sequencer_token_file", CONFIG_STRING, FIELD(sequencer_token_file), "", 0, 0, NULL,
-     "file (mode 0600) with the bearer token to send to the sequencer; empty: none", 0},
+     "file (mode 0600) with the bearer token to send to the sequencers; empty: none", 0},
 };
 
 static const struct config_program program_info = {
@@ -133,7 +135,7 @@ struct program {
     struct settings settings;
     struct event_base *base;
     struct network network;
-    struct url sequencer;
+    struct sequencer_list sequencers;
     struct server_access access;
     bool members_tls;
     struct client_access client_access;
@@ -171,19 +173,22 @@ static enum status open_members(struct program *program, struct error_line *erro
     return members_open(&program->members, program->base, &options, error);
 }
 
-static enum status open_access(struct program *program,
-                               bool sequencer_tls,
-                               struct error_line *error)
+static enum status open_access(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
+    bool sequencer_tls = false;
     enum status status =
         service_open_access(&program->access, &settings->access, (namespace_t)settings->namespace,
                             settings->export_listen, error);
 
     if (status != OK) return status;
+    for (uint32_t i = 0; i < program->sequencers.count; i++)
+        sequencer_tls |= program->sequencers.urls[i].is_https;
     status = client_access_load(&program->sequencer_access, sequencer_tls, settings->tls_ca,
                                 "--sequencer-token-file", settings->sequencer_token_file, error);
     if (status != OK) return status;
+    program->sequencers.tls = program->sequencer_access.roots;
+    program->sequencers.token = program->sequencer_access.token;
     program->members_tls = settings->members_tls || client_access_any_tls(&settings->export_url) ||
                            client_access_any_tls(&settings->transactions_url);
     status = client_access_load(&program->client_access, program->members_tls, settings->tls_ca,
@@ -257,6 +262,33 @@ static enum status read_from(uint64_t *ret, const char *text, struct error_line 
     return error_line_set(error, ERR_CONFIG, "--from-id: %.40s: expected a number or tip", text);
 }
 
+/* The setting is one text, also in a file. */
+static enum status read_sequencers(struct sequencer_list *list,
+                                   const char *text,
+                                   struct error_line *error)
+{
+    char *copy = strdup(text), *rest = text[0] != '\0' ? copy : NULL;
+    enum status status = OK;
+
+    CHECK(copy != NULL);
+    while (status == OK && rest != NULL && list->count < SEQUENCERS_MAX) {
+        struct url *url = &list->urls[list->count++];
+        const char *item = strsep(&rest, ",");
+
+        status = url_read_flag(url, "--sequencer-url", item + strspn(item, " "), error);
+        for (const struct url *other = list->urls; status == OK && other < url; other++)
+            if (url_is_same(other, url))
+                status =
+                    error_line_set(error, ERR_CONFIG,
+                                   "--sequencer-url: URL %u repeats an earlier one", list->count);
+    }
+    if (status == OK && rest != NULL)
+        status = error_line_set(error, ERR_CONFIG, "--sequencer-url: expected at most %u URLs",
+                                SEQUENCERS_MAX);
+    free(copy);
+    return status;
+}
+
 static enum status check_rollup_flags(const struct settings *settings, struct error_line *error)
 {
     const char *url = settings->public_rollup_node_url;
@@ -282,16 +314,14 @@ static enum status open_program(void *context, struct event_base *base, struct e
     program->base = base;
     enum status status = check_rollup_flags(settings, error);
     if (status != OK) return status;
-    const bool has_sequencer = settings->sequencer_url[0] != '\0';
     status =
         handovers_load_network(&program->network, settings->committee, settings->namespace, error);
     if (status != OK) return file_blame(status);
     uint64_t from;
     status = read_from(&from, settings->from_id, error);
-    if (status == OK && has_sequencer)
-        status =
-            url_read_flag(&program->sequencer, "--sequencer-url", settings->sequencer_url, error);
-    if (status == OK) status = open_access(program, program->sequencer.is_https, error);
+    if (status == OK)
+        status = read_sequencers(&program->sequencers, settings->sequencer_url, error);
+    if (status == OK) status = open_access(program, error);
     if (status == OK) status = check_namespace(program, error);
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
@@ -308,10 +338,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .resends = program->resends,
         .publisher = program->publisher,
         .is_replica = settings->replica,
-        .sequencer = has_sequencer ? &program->sequencer : NULL,
+        .sequencers = program->sequencers,
         .to_members = {&program->client_access, &settings->export_url, program->members_tls},
-        .to_sequencer = {program->sequencer.is_https ? program->sequencer_access.roots : NULL,
-                         program->sequencer_access.token},
         .from = from,
     };
     program->observer = observer_open(program->base, &options);

@@ -294,9 +294,8 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     const struct watch_options watch = {
         .committee = &options->network->newest,
         .lineage = options->network->lineage,
-        .sequencer = options->sequencer,
+        .sequencers = &observer->options.sequencers,
         .to_members = options->to_members,
-        .to_sequencer = options->to_sequencer,
         .on_second = on_second,
         .context = observer,
     };

@@ -3,7 +3,7 @@
  *     members --certified stream, checked--> archive --+--> relay    exporter.Exporter, as members have it
  *        ^                                             +--> web      /v1/..., events, the page
  *        \--GET /status of each, each second ----------/
- *     a sequencer --GET /status, each second----> how far a rollup is
+ *     sequencers --GET /status, each second-----> how far a rollup is
  *
  * It never signs, and nobody has to trust it more than a listener of his own: what it hands on carries its certificates. */
 #ifndef OBSERVER_OBSERVER_H
@@ -28,9 +28,8 @@ struct observer_options {
     struct relay *relay;
     struct resends *resends;
     const struct publisher *publisher; /* NULL: none */
-    const struct url *sequencer;       /* of a rollup, for its state; NULL: none */
+    struct sequencer_list sequencers;  /* of a rollup, for its state */
     struct watch_members to_members;
-    struct watch_access to_sequencer;
     bool is_replica; /* one of several behind a load balancer */
     uint64_t from;   /* an empty archive begins after this pre-block, or at OBSERVER_TIP */
 };

@@ -1,4 +1,4 @@
-/* What members and a sequencer say of themselves, asked each second. Nothing here is signed: it is shown, and no pre-block rests on
+/* What members and sequencers (sequencers.h) say of themselves, asked each second. Nothing here is signed: it is shown, and no pre-block rests on
  * it. The answers of a member or sequencer that names another network are dropped. */
 #ifndef OBSERVER_WATCH_H
 #define OBSERVER_WATCH_H
@@ -7,10 +7,9 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
-#include "common/format/upgrade_records.h"
 #include "common/http/http.h"
 #include "common/membership/membership.h"
-#include "proto/submission/resends.h"
+#include "observer/sequencers.h"
 
 struct event_base;
 struct lineage;
@@ -32,45 +31,7 @@ struct watch_member {
         *submissions; /* {"accepted": transactions, "refused": {reason: calls}}; NULL: never told */
 };
 
-/* Of a rollup, as its sequencer tells. */
-struct watch_rollup {
-    bool is_up;
-    bool is_ready;     /* the sequencer, as at its /readyz */
-    bool has_replaced; /* the committee */
-    uint32_t level;
-    double level_seconds;
-    uint64_t accepted;
-    uint64_t applied;
-    uint64_t finalized;
-    char waits_for[32];
-    char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why it runs no ordered transaction; "": it does */
-    bool exits_work;                         /* during that halt */
-    uint64_t waiting_max;                    /* requests of one client; 0: not stated */
-    char ticket[RESENDS_PREFIX_DIGITS + 1];  /* "": it issues none */
-};
-
-/* What the sequencer's GET /v1/rollup last said about its kernel. */
-enum watch_outcomes {
-    WATCH_OUTCOMES_UNKNOWN,
-    WATCH_OUTCOMES_NO,
-    WATCH_OUTCOMES_YES, /* stays, so that an outage does not switch the admission check off */
-};
-
-struct watch_sequencer {
-    bool is_foreign; /* it named another network or namespace */
-    bool has_other_namespace;
-    enum watch_outcomes outcomes;
-    bool is_wrapped;  /* its kernel */
-    uint32_t wrapper; /* its version; 0: none, or not stated */
-};
-
-/* What it takes to ask somebody. */
-struct watch_access {
-    const struct tls_roots *tls; /* NULL: plain HTTP */
-    const char *token;           /* NULL: none */
-};
-
-/* The same for members, by the rules of common/membership/member_access.h. All of it outlives the watch. */
+/* What it takes to ask members, by the rules of common/membership/member_access.h. All of it outlives the watch. */
 struct watch_members {
     const struct client_access *access;
     const struct config_list *urls;
@@ -78,11 +39,10 @@ struct watch_members {
 };
 
 struct watch_options {
-    const struct committee_file *committee; /* outlives the watch */
-    const struct lineage *lineage;          /* outlives the watch */
-    const struct url *sequencer;            /* NULL: none */
+    const struct committee_file *committee;  /* outlives the watch */
+    const struct lineage *lineage;           /* outlives the watch */
+    const struct sequencer_list *sequencers; /* outlives the watch */
     struct watch_members to_members;
-    struct watch_access to_sequencer;
 
     /* After each round of questions. */
     void (*on_second)(void *context);
@@ -97,6 +57,7 @@ void watch_close(struct watch *watch);                         /* NULL is fine *
 void watch_renew(struct watch *watch);
 
 const struct watch_member *watch_member(const struct watch *watch, authority_t member);
+struct sequencers *watch_sequencers(const struct watch *watch);
 const struct watch_rollup *watch_rollup(const struct watch *watch);
 const struct watch_sequencer *watch_sequencer(const struct watch *watch);
 
@@ -107,7 +68,7 @@ uint64_t watch_certified(const struct watch *watch);
 /* True if a quorum is ready, and has no certificate for this pre-block. */
 bool watch_lacks_preblock(const struct watch *watch, uint64_t index);
 
-/* The sequencer, or members of stake V, say that the rollup has replaced the committee. False while members of stake V go on,
+/* A sequencer, or members of stake V, say that the rollup has replaced the committee. False while members of stake V go on,
  * as they do for another rollup of the chain. So a faulty member can neither cause nor prevent it. */
 bool watch_is_replaced(const struct watch *watch);
 

@@ -4,6 +4,7 @@ subdir('rollup')
 subdir('chain')
 subdir('posting')
 subdir('outcomes')
+subdir('streams')
 subdir('rows')
 subdir('calls')
 subdir('ahead')
@@ -59,6 +60,7 @@ sequencer_lib = static_library('sequencer',
   sequencer_chain_sources,
   sequencer_posting_sources,
   sequencer_outcomes_sources,
+  sequencer_streams_sources,
   sequencer_rows_sources,
   sequencer_calls_sources,
   sequencer_ahead_sources,

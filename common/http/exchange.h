@@ -2,6 +2,7 @@
 #ifndef COMMON_HTTP_EXCHANGE_H
 #define COMMON_HTTP_EXCHANGE_H
 
+#include "common/http/conduit.h"
 #include "common/http/http.h"
 #include "common/http/poller.h"
 
@@ -20,6 +21,7 @@ struct http_server {
     struct mailbox *requests;
     struct event *mail;
     struct turns *turns;
+    struct conduits *conduits;
 };
 
 enum exchange_stage { EXCHANGE_READING, EXCHANGE_READ, EXCHANGE_HANDED_OVER };
@@ -43,7 +45,8 @@ struct exchange {
     uint64_t discarded_bytes;      /* of a body that is refused */
     int code;                      /* of the reply */
     int len;                       /* -1: a stream, */
-    int pipe;                      /* which is read from here; else -1 */
+    int pipe;                      /* which is read from here, unless that is -1, */
+    struct conduit *conduit;       /* or from here */
     bool is_json;                  /* a stream that is whole only */
     bool has_newline;              /* if it ends with one */
     struct MHD_Response *response; /* NULL: no reply yet */
@@ -61,6 +64,11 @@ void exchange_add_header(struct exchange *exchange, const char *name, const char
 /* The body of a refusal. Takes over `message`. */
 json_t *exchange_error(const struct exchange *exchange, const char *name, json_t *message);
 json_t *exchange_busy(const struct exchange *exchange, const char *text, uint32_t retry_ms);
+
+/* Replies 200 with a body that `read` gives. It gets the exchange as its context. */
+void exchange_reply_stream(struct exchange *exchange,
+                           const char *type,
+                           MHD_ContentReaderCallback read);
 
 void exchange_free(struct exchange *exchange); /* NULL is fine */
 

@@ -112,6 +112,10 @@ bool http_may_wait(const struct http_request *request);
 /* A number that stands for the request's client, for turns_add; and that client's unanswered requests, with this one. */
 uint32_t http_client_number(const struct http_request *request);
 uint32_t http_client_requests(const struct http_request *request);
+uint32_t http_client_streams(const struct http_request *request); /* those that are streams */
+
+/* Why the server would refuse a stream as the reply now; NULL: it would not. */
+const char *http_stream_refusal(const struct http_request *request);
 
 /* Counts further transactions in the client's rate limit, for a request whose body turns out to have several. */
 void http_charge(const struct http_request *request, uint32_t transactions);

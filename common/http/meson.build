@@ -1,6 +1,7 @@
 common_http = static_library('common_http',
   'backoff.c',
   'client.c',
+  'conduit.c',
   'connections.c',
   'forwarded.c',
   'poller.c',

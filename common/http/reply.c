@@ -53,6 +53,7 @@ void exchange_free(struct exchange *exchange)
     if (exchange == NULL) return;
     if (exchange->response != NULL) MHD_destroy_response(exchange->response);
     if (exchange->pipe >= 0) (void)close(exchange->pipe);
+    conduit_leave(exchange->conduit);
     free(exchange->body);
     free(exchange);
 }
@@ -152,6 +153,17 @@ void http_fail_busy(struct http_request *request, const char *text, uint32_t ret
     http_reply_json(request, 429, exchange_busy(exchange, text, retry_ms));
 }
 
+void exchange_reply_stream(struct exchange *exchange,
+                           const char *type,
+                           MHD_ContentReaderCallback read)
+{
+    exchange->code = 200;
+    exchange->len = -1;
+    reply(exchange, type,
+          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_BYTES, read, exchange,
+                                            NULL));
+}
+
 /* On the poller's thread the pipe does not block, and the connection is suspended while it is empty. */
 static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_t capacity)
 {
@@ -184,12 +196,8 @@ int http_reply_stream(struct http_request *request, const char *type)
     }
     CHECK(fcntl(ends[1], F_SETFL, O_NONBLOCK) == 0);
     if (exchange->is_with_handler) CHECK(fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0);
-    exchange->code = 200;
-    exchange->len = -1;
     exchange->pipe = ends[0];
     exchange->is_json = strcmp(type, "application/json") == 0;
-    reply(exchange, type,
-          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_BYTES, read_stream,
-                                            exchange, NULL));
+    exchange_reply_stream(exchange, type, read_stream);
     return ends[1];
 }

@@ -106,6 +106,16 @@ uint32_t http_client_requests(const struct http_request *request)
     return waiting_client_served(request->exchange->client);
 }
 
+uint32_t http_client_streams(const struct http_request *request)
+{
+    return waiting_client_streams(request->exchange->client);
+}
+
+const char *http_stream_refusal(const struct http_request *request)
+{
+    return waiting_stream_refusal(request->exchange->client, request->is_local);
+}
+
 static void hand_over(struct exchange *exchange)
 {
     const struct http_server_options *options = &exchange->server->options;
@@ -183,7 +193,7 @@ static void refuse_at_limit(struct exchange *exchange, const char *reason)
 
 static void admit_stream(struct exchange *exchange)
 {
-    const char *refusal = waiting_stream(exchange->client);
+    const char *refusal = waiting_stream(exchange->client, exchange->request.is_local);
 
     if (refusal != NULL)
         refuse_at_limit(exchange, refusal);
@@ -549,6 +559,7 @@ static void start_poller(struct http_server *server)
 
     CHECK(mailbox_open(&server->requests, options.suspended_max) == OK);
     server->turns = turns_new(base, on_turn, NULL);
+    server->conduits = conduits_new(base);
     server->mail =
         event_new(base, mailbox_fd(server->requests), EV_READ | EV_PERSIST, on_mail, server);
     CHECK(server->mail != NULL && event_add(server->mail, NULL) == 0);
@@ -599,6 +610,7 @@ void http_server_close(struct http_server *server)
     if (server->daemon != NULL) MHD_stop_daemon(server->daemon);
     poller_close(server->poller);
     turns_free(server->turns);
+    conduits_free(server->conduits);
     if (server->mail != NULL) event_free(server->mail);
     mailbox_close(server->requests);
     waiting_room_free(server->clients);

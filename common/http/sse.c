@@ -1,27 +1,27 @@
 #include "common/http/sse.h"
 
-#include <errno.h>
 #include <event2/buffer.h>
 #include <event2/event.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "common/clock.h"
+#include "common/http/conduit.h"
 #include "common/http/http.h"
 
 struct sse_stream {
     struct sse_options options;
-    int fd;
+    struct conduit *conduit;
     struct evbuffer *backlog;
-    struct event *writable; /* pending unless the stream is idle */
-    uint32_t newlines;      /* at the end of what was added; two or more: between events */
+    struct event *turn; /* pending unless the stream is idle */
+    uint32_t newlines;  /* at the end of what was added; two or more: between events */
 
     uint32_t bytes_per_s_min; /* 0: events, which may take any time */
     uint64_t added;           /* bytes */
-    uint64_t woken_us;
-    uint64_t waited_us; /* for the pipe, in all */
+    uint64_t full_us;         /* since when the conduit is full; 0: it is not */
+    uint64_t waited_us;       /* for the conduit, before that */
+    uint64_t taken,
+        moved_us; /* what the connection has taken, and when that was last seen to grow */
 };
 
 char *sse_format(const char *name, const char *id, json_t *data)
@@ -38,64 +38,79 @@ char *sse_format(const char *name, const char *id, json_t *data)
     return text;
 }
 
-/* False: the client has left. */
-static bool write_backlog(struct sse_stream *stream)
+/* For how much longer a full conduit is waited for. */
+static uint64_t patience_us(const struct sse_stream *stream, uint64_t now_us)
 {
-    return sse_backlog(stream) == 0 || evbuffer_write(stream->backlog, stream->fd) >= 0 ||
-           errno == EAGAIN || errno == EINTR;
+    const uint64_t stall_us = stream->options.stall_ms * UINT64_C(1000);
+    const uint64_t left_us = u64_minus(stream->moved_us + stall_us, now_us);
+
+    if (stream->bytes_per_s_min == 0) return left_us;
+    const uint64_t earned_us = stream->added * 1000 / stream->bytes_per_s_min * 1000;
+    return u64_min(left_us,
+                   u64_minus(stall_us + earned_us, stream->waited_us + now_us - stream->full_us));
 }
 
-/* If the loop itself was held up, libevent reports the timeout although the pipe has room. */
-static bool is_stalled(const struct sse_stream *stream, short what)
+static void take_turn_in(struct sse_stream *stream, uint64_t us)
 {
-    return (what & EV_TIMEOUT) != 0 &&
-           poll(&(struct pollfd){.fd = stream->fd, .events = POLLOUT}, 1, 0) == 0;
+    const struct timeval timeout = {(time_t)(us / 1000000), (suseconds_t)(us % 1000000)};
+
+    CHECK(event_add(stream->turn, &timeout) == 0);
 }
 
-static void on_writable(evutil_socket_t fd, short what, void *context)
+static void on_turn(evutil_socket_t fd, short what, void *context)
 {
     struct sse_stream *stream = context;
+    const struct conduit_state state = conduit_write(stream->conduit, stream->backlog);
+    const uint64_t now_us = clock_now_us();
 
     (void)fd;
-    stream->waited_us += clock_now_us() - stream->woken_us;
-    if (is_stalled(stream, what) || !write_backlog(stream))
-        stream->options.on_end(stream->options.context);
-    else if (sse_backlog(stream) > 0)
-        sse_wake(stream);
-    else
+    (void)what;
+    if (state.room > 0 && !state.is_left) {
+        if (stream->full_us > 0) stream->waited_us += now_us - stream->full_us;
+        stream->full_us = 0;
         stream->options.on_ready(stream->options.context);
+        return;
+    }
+    if (stream->full_us == 0 || state.taken != stream->taken) stream->moved_us = now_us;
+    if (stream->full_us == 0) stream->full_us = now_us;
+    stream->taken = state.taken;
+    const uint64_t left_us = patience_us(stream, now_us);
+    if (state.is_left || left_us == 0)
+        stream->options.on_end(stream->options.context);
+    else
+        take_turn_in(stream, left_us);
 }
 
 static struct sse_stream *open_stream(struct http_request *request,
                                       const struct sse_options *options,
-                                      const char *type)
+                                      bool is_json)
 {
-    const int fd = http_reply_stream(request, type);
+    struct sse_stream *stream = malloc(sizeof *stream);
 
-    if (fd < 0) return NULL;
-    struct sse_stream *stream = calloc(1, sizeof *stream);
     CHECK(stream != NULL);
     *stream = (struct sse_stream){
         .options = *options,
-        .fd = fd,
         .backlog = evbuffer_new(),
-        .writable = event_new(options->base, fd, EV_WRITE, on_writable, stream),
+        .turn = evtimer_new(options->base, on_turn, stream),
         .newlines = 2,
     };
-    CHECK(stream->backlog != NULL && stream->writable != NULL);
-    return stream;
+    CHECK(stream->backlog != NULL && stream->turn != NULL);
+    stream->conduit = conduit_open(request, is_json, stream->turn);
+    if (stream->conduit != NULL) return stream;
+    sse_close(stream);
+    return NULL;
 }
 
 struct sse_stream *sse_open(struct http_request *request, const struct sse_options *options)
 {
-    return open_stream(request, options, "text/event-stream");
+    return open_stream(request, options, false);
 }
 
 struct sse_stream *sse_open_json(struct http_request *request,
                                  const struct sse_options *options,
                                  uint32_t bytes_per_s_min)
 {
-    struct sse_stream *stream = open_stream(request, options, "application/json");
+    struct sse_stream *stream = open_stream(request, options, true);
 
     CHECK(bytes_per_s_min > 0);
     if (stream == NULL) return NULL;
@@ -107,9 +122,9 @@ struct sse_stream *sse_open_json(struct http_request *request,
 void sse_close(struct sse_stream *stream)
 {
     if (stream == NULL) return;
-    event_free(stream->writable);
+    if (stream->conduit != NULL) conduit_close(stream->conduit);
+    event_free(stream->turn);
     evbuffer_free(stream->backlog);
-    (void)close(stream->fd);
     free(stream);
 }
 
@@ -123,42 +138,27 @@ void sse_add(struct sse_stream *stream, const void *text, size_t len)
     if (len > 0) CHECK(evbuffer_add(stream->backlog, text, len) == 0);
 }
 
-size_t sse_backlog(const struct sse_stream *stream)
+size_t sse_room(const struct sse_stream *stream)
 {
-    return evbuffer_get_length(stream->backlog);
+    return u64_minus(conduit_state(stream->conduit).room, evbuffer_get_length(stream->backlog));
 }
 
-/* A write that fails keeps its backlog, so it fails again in on_writable, which tells the owner. */
 void sse_flush(struct sse_stream *stream)
 {
-    if (!sse_is_idle(stream)) return;
-    (void)write_backlog(stream);
-    if (sse_backlog(stream) > 0) sse_wake(stream);
+    const struct conduit_state state = conduit_write(stream->conduit, stream->backlog);
+
+    if (state.room == 0 || state.is_left) sse_wake(stream);
 }
 
-static uint64_t timeout_ms(const struct sse_stream *stream)
-{
-    const uint64_t stall_ms = stream->options.stall_ms;
-
-    if (stream->bytes_per_s_min == 0) return stall_ms;
-    const uint64_t earned_ms = stream->added * 1000 / stream->bytes_per_s_min;
-    return u64_min(stall_ms, u64_minus(stall_ms + earned_ms, stream->waited_us / 1000));
-}
-
-/* A stream that waits already keeps its deadline. */
+/* A stream that waits already keeps its deadline. Unlike an active event, a timeout lets the loop poll first. */
 void sse_wake(struct sse_stream *stream)
 {
-    const uint64_t ms = timeout_ms(stream);
-    const struct timeval timeout = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000) * 1000};
-
-    if (!sse_is_idle(stream)) return;
-    stream->woken_us = clock_now_us();
-    CHECK(event_add(stream->writable, &timeout) == 0);
+    if (sse_is_idle(stream)) take_turn_in(stream, 0);
 }
 
 bool sse_is_idle(const struct sse_stream *stream)
 {
-    return event_pending(stream->writable, EV_WRITE | EV_TIMEOUT, NULL) == 0;
+    return evtimer_pending(stream->turn, NULL) == 0;
 }
 
 void sse_probe(struct sse_stream *stream)

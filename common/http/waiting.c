@@ -338,18 +338,40 @@ uint32_t waiting_client_served(const struct waiting *waiting)
     return served;
 }
 
-const char *waiting_stream(struct waiting *waiting)
+uint32_t waiting_client_streams(const struct waiting *waiting)
+{
+    pthread_mutex_lock(&waiting->room->lock);
+    const uint32_t streams = waiting->client->streams;
+    pthread_mutex_unlock(&waiting->room->lock);
+    return streams;
+}
+
+static const char *judge_stream(const struct waiting *waiting, bool is_local)
+{
+    const struct waiting_room *room = waiting->room;
+    const uint64_t kept = u64_max(room->most / 8, u64_min(room->most, CONNECTIONS_DEFAULT) / 4);
+    const uint64_t most = room->most - kept;
+
+    if (!is_local && waiting->client->streams >= most / 2)
+        return "too many streams from this address";
+    return room->streams >= most ? "too many streams on this server" : NULL;
+}
+
+const char *waiting_stream_refusal(const struct waiting *waiting, bool is_local)
+{
+    pthread_mutex_lock(&waiting->room->lock);
+    const char *refusal = judge_stream(waiting, is_local);
+    pthread_mutex_unlock(&waiting->room->lock);
+    return refusal;
+}
+
+const char *waiting_stream(struct waiting *waiting, bool is_local)
 {
     struct waiting_room *room = waiting->room;
-    const uint32_t most = (uint32_t)u64_min(WAITING_STREAMS_MAX, room->most * 3 / 4);
-    const char *refusal = NULL;
 
     pthread_mutex_lock(&room->lock);
     CHECK(waiting->state == SERVED);
-    if (waiting->client->streams >= most / 2)
-        refusal = "too many streams from this address";
-    else if (room->streams >= most)
-        refusal = "too many streams on this server";
+    const char *refusal = judge_stream(waiting, is_local);
     waiting->is_stream = refusal == NULL;
     waiting->client->streams += waiting->is_stream;
     room->streams += waiting->is_stream;

@@ -65,10 +65,11 @@ bool waiting_may_stay(const struct waiting *waiting);
 /* Of one that is served: a number that stands for its client, and how many of that client's are served. */
 uint32_t waiting_client_number(const struct waiting *waiting);
 uint32_t waiting_client_served(const struct waiting *waiting);
+uint32_t waiting_client_streams(const struct waiting *waiting);
 
-/* It is served for as long as it likes, until waiting_again. Returns NULL, or the reason for a refusal: too many are,
- * of its address (half of this) or of all; so streams leave place for requests. */
-#define WAITING_STREAMS_MAX 192u
-const char *waiting_stream(struct waiting *waiting);
+/* It is served for as long as it likes, until waiting_again. Returns NULL, or the reason for a refusal. Streams leave an eighth
+ * of the places to requests, and in a small room a quarter. One address may have half of the streams, unless it is this machine. */
+const char *waiting_stream(struct waiting *waiting, bool is_local);
+const char *waiting_stream_refusal(const struct waiting *waiting, bool is_local); /* only asks */
 
 #endif

@@ -10,6 +10,7 @@
 
 struct listener {
     struct events *events;
+    uint32_t client;
     struct sse_stream *stream;
     uint64_t next;      /* pre-block; 0: it listens to a transaction */
     uint64_t news;      /* the next ones; 0: it wants none */
@@ -134,6 +135,14 @@ static void serve(void *context)
 /* NULL with the reply made: there are too many. */
 static struct listener *listen_to(struct events *events, struct http_request *request)
 {
+    uint32_t own = 0;
+
+    for (uint32_t i = 0; i < events->count; i++)
+        own += events->listeners[i]->client == http_client_number(request);
+    if (own >= EVENTS_LISTENERS_MAX / 2 && !request->is_local) {
+        http_fail_busy(request, "too many streams from this address", 1000);
+        return NULL;
+    }
     if (events->count == EVENTS_LISTENERS_MAX) {
         http_fail(request, 503, "busy", "%u listen already", EVENTS_LISTENERS_MAX);
         return NULL;
@@ -141,6 +150,7 @@ static struct listener *listen_to(struct events *events, struct http_request *re
     struct listener *listener = calloc(1, sizeof *listener);
     CHECK(listener != NULL);
     listener->events = events;
+    listener->client = http_client_number(request);
     listener->stream = sse_open(request, &(struct sse_options){.base = events->options.base,
                                                                .stall_ms = EVENTS_SILENCE_S * 1000,
                                                                .on_ready = serve,

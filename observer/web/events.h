@@ -13,7 +13,7 @@
 #include "common/http/http.h"
 #include "observer/archive/archive.h"
 
-#define EVENTS_LISTENERS_MAX WAITING_STREAMS_MAX
+#define EVENTS_LISTENERS_MAX 192u /* half of them of one address, unless it is this machine */
 #define EVENTS_SILENCE_S     60u
 
 /* News that are kept for who comes, at the most, and of how many rounds. */

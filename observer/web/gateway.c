@@ -8,12 +8,11 @@
 #include <sys/queue.h>
 
 #include "common/clock.h"
-#include "common/dev_clock.h"
 #include "common/http/forwarded.h"
 #include "common/json_parse.h"
-#include "common/log.h"
-#include "common/served/served.h"
 #include "common/wallet/wallet.h"
+#include "observer/web/descriptors.h"
+#include "observer/web/pins.h"
 #include "observer/web/session.h"
 
 /* A sequencer that states no limit allows 128 connections from one address, and the observer's polls need some. */
@@ -25,34 +24,20 @@
 /* Places that requests which wait or stream cannot have: a quarter, up to so many. */
 #define SHORT_PLACES_MAX 512u
 
-/* A sequencer allows 96 from one address. Each needs six descriptors. */
+/* Of long lists. Each needs four descriptors. */
 #define STREAMS_MAX 90u
-
-/* The descriptors of gRPC's clients (consensus/api/accept.h), and those for files, streams and members. */
-#define GRPC_DESCRIPTORS_MAX  4096u
-#define OTHER_DESCRIPTORS_MAX 1024u
 
 /* The sequencer's default and greatest `timeout_ms`. The default also bounds any other request's time in the queue. */
 #define TIMEOUT_MS_DEFAULT 10000u
 #define TIMEOUT_MS_MAX     20000u
 
-#define BUSY_TEXT          "too many requests are waiting for the sequencer"
-
 #define PREBLOCK_HEADER    "DSN-Preblock"
 
-#define FOREIGN_TEXT       "the observer's sequencer belongs to another network or namespace"
-
-#define CONNECT_MS_MAX     3000u
-
 /* Longer than any wait of the sequencer, so that its own error comes first. */
-#define ANSWER_S_MAX       60u
-#define ANSWER_BYTES_MAX   (16u * 1024u * 1024u)
-#define LIST_BYTES_MAX     (1024u * 1024u)
-#define EVENT_ID_BYTES_MAX 128u
-#define RETRY_MS           1000u
+#define ANSWER_S_MAX   60u
+#define LIST_BYTES_MAX (1024u * 1024u)
 
-/* A stream ends after this time without bytes from the sequencer, which sends `head` events while it has no others, or
- * without a read by the client. */
+/* A long list ends after this time without bytes from the sequencer, or without a read by the client. */
 #define SILENCE_S_MAX 60u
 
 TAILQ_HEAD(forwards, forward); /* oldest first */
@@ -67,14 +52,23 @@ struct forward {
     struct sse_stream *stream;    /* NULL: not begun */
     char *client;                 /* its IP address */
     struct event *deadline;       /* of the queue, then of the answer */
-    uint64_t queued_us;           /* 0: it went at once */
-    uint32_t age_s;               /* of a stream: since the sequencer last sent something */
+    uint64_t begun_us;
+    bool is_late;             /* it has waited in the queue, or at another sequencer */
+    bool is_stream;           /* a long list */
+    uint32_t at;              /* its sequencer */
+    struct answers_kept kept; /* of the earlier ones */
+    bool was_lost;            /* by one of them, which may have ordered it */
+    bool is_pinned;           /* to the one that knows an earlier copy */
+    struct digest hash;       /* of such a submission's body */
+    uint32_t age_s;           /* of a stream: since the sequencer last sent something */
     char preblock[HTTP_HEADER_BYTES_MAX + 1]; /* the answer's header; "": none */
 };
 
 struct gateway {
     struct event_base *base;
-    const struct observer *observer;
+    struct sequencers *sequencers;
+    struct answers_record *record;
+    struct pins *pins;
     const struct sessions *sessions;
     struct http_group *calls;
     struct forwards requests, streams;       /* that are forwarded */
@@ -83,9 +77,6 @@ struct gateway {
     uint32_t count;                          /* of all */
     uint32_t forwarded;
     uint32_t forwarded_max;
-    uint64_t failures;
-    struct log_change failing_logged;
-    char chain[2 * HTTP_CHAIN_BYTES + 1];
 };
 
 static bool is_queued(const struct forward *forward)
@@ -115,39 +106,44 @@ static void forward_free(struct forward *forward)
     event_free(forward->deadline);
     http_call_cancel(forward->call);
     sse_close(forward->stream);
+    free(forward->kept.body);
     free(forward->client);
     free(forward);
 }
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-/* `reason` can name the sequencer's address, so only the log gets it. */
-static void fail(struct forward *forward, bool is_untaken, const char *text, const char *reason)
+/* With one sequencer, every resend reaches the one that knows it. */
+static bool is_tracked(const struct forward *forward)
+{
+    return forward->options.is_submission && !forward->options.runs_once &&
+           sequencers_count(forward->gateway->sequencers) > 1;
+}
+
+static void end_uncertain(struct forward *forward, const char *text)
+{
+    if (forward->options.on_end != NULL) {
+        report_end(&forward->options, SUBMITTED_UNCERTAIN, 0, text);
+        return;
+    }
+    if (is_tracked(forward)) pins_add(forward->gateway->pins, &forward->hash, forward->at);
+    submission_fail(forward->request, SUBMITTED_UNCERTAIN, text);
+}
+
+static void fail(struct forward *forward, bool is_untaken, struct answers_failure failure)
 {
     const struct gateway_options *options = &forward->options;
 
-    forward->gateway->failures++;
-    if (log_changed(&forward->gateway->failing_logged, true))
-        log_warn("observer: cannot forward to --sequencer-url: %s", reason);
-    if (is_untaken && options->fall_back != NULL)
+    answers_note_failure(forward->gateway->record, failure);
+    if (is_untaken && forward->is_pinned)
+        submission_fail(forward->request, SUBMITTED_UNCERTAIN,
+                        "an earlier copy is at a sequencer that does not answer");
+    else if (is_untaken && options->fall_back != NULL)
         options->fall_back(options->context, forward->request);
-    else if (!is_untaken && options->on_end != NULL)
-        report_end(&forward->options, SUBMITTED_UNCERTAIN, 0, text);
     else if (!is_untaken && options->is_submission)
-        submission_fail(forward->request, SUBMITTED_UNCERTAIN, text);
+        end_uncertain(forward, failure.text);
     else
-        http_fail(forward->request, 503, "sequencer_down", "%s", text);
-}
-
-static bool pass_value(struct http_request *request, struct bytes body)
-{
-    char *text = strndup(body.len > 0 ? (const char *)body.data : "", body.len);
-
-    CHECK(text != NULL);
-    const bool is_hex = strspn(text, "0123456789abcdef\n") == body.len;
-    if (is_hex) http_reply_value(request, text);
-    free(text);
-    return is_hex;
+        http_fail(forward->request, 503, "sequencer_down", "%s", failure.text);
 }
 
 /* The pre-block that an answer reflects; 0: it names none. */
@@ -162,25 +158,18 @@ static uint64_t preblock_of(const struct forward *forward, const struct http_res
 
 static void name_preblock(const struct forward *forward, const struct http_response *response)
 {
+    const struct gateway *gateway = forward->gateway;
+    const struct gateway_options *options = &forward->options;
+    const bool sets_floor =
+        sequencers_count(gateway->sequencers) > 1 &&
+        (options->is_submission || options->reads_state || options->finds_outcome);
+
     if (forward->preblock[0] != '\0')
         http_set_header(forward->request, PREBLOCK_HEADER, forward->preblock);
-    if (forward->gateway->sessions != NULL && response->code == 200)
-        sessions_stamp(forward->gateway->sessions, forward->request,
-                       preblock_of(forward, response));
-}
-
-static bool pass_octez(struct http_request *request, const struct http_response *response)
-{
-    if (response->code != 429) {
-        served_pass_on(request, response->code, response->body);
-        return true;
-    }
-    json_t *errors = json_parse(NULL, response->body, JSON_DENSE);
-    const char *message = json_string_value(json_object_get(json_array_get(errors, 0), "msg"));
-    http_fail_busy(request, message != NULL ? message : "the sequencer is busy",
-                   (uint32_t)u64_max(response->retry_after_s, 1) * 1000);
-    json_decref(errors);
-    return true;
+    if (response->code != 200 || (gateway->sessions == NULL && !sets_floor)) return;
+    const uint64_t index = preblock_of(forward, response);
+    sessions_stamp(gateway->sessions, forward->request, index);
+    if (sets_floor) sequencers_note_shown(gateway->sequencers, forward->at, index);
 }
 
 /* False if the body does not have the route's form. */
@@ -190,74 +179,99 @@ static bool pass_on(const struct forward *forward, const struct http_response *r
     const struct bytes body = response->body;
 
     name_preblock(forward, response);
-    if (options->is_octez) return pass_octez(forward->request, response);
-    if (options->is_value && response->code == 200) return pass_value(forward->request, body);
-    if (body.len == 0 || (body.data[0] != '{' && body.data[0] != '[')) return false;
-    if (response->code != 429 && (response->code != 200 || options->amend == NULL)) {
-        char *text = strndup((const char *)body.data, body.len);
-        CHECK(text != NULL);
-        http_reply(forward->request, response->code, "application/json", text);
-        free(text);
-        return true;
-    }
+    if (options->is_octez) return answers_pass_octez(forward->request, response);
+    if (options->is_value && response->code == 200)
+        return answers_pass_value(forward->request, body);
+    if (response->code != 200 || options->amend == NULL)
+        return answers_pass_json(forward->request, response);
     json_t *json = json_parse(NULL, body, JSON_DENSE);
     if (json == NULL) return false;
-    if (response->code == 200) {
-        options->amend(options->context, json);
-        http_reply_json(forward->request, 200, json);
-        return true;
-    }
-    const char *message = json_string_value(json_object_get(json, "message"));
-    const json_int_t retry_ms = json_integer_value(json_object_get(json, "retry_after_ms"));
-    http_fail_busy(forward->request, message != NULL ? message : "the sequencer is busy",
-                   retry_ms > 0 && retry_ms <= UINT32_MAX ? (uint32_t)retry_ms : RETRY_MS);
-    json_decref(json);
+    options->amend(options->context, json);
+    http_reply_json(forward->request, 200, json);
     return true;
 }
 
 static void answer(struct forward *forward, const struct http_response *response)
 {
-    if (response->code == 0)
-        fail(forward, response->is_unsent,
-             response->is_unsent ? "the observer cannot reach its sequencer"
-                                 : "the observer got no answer from its sequencer",
-             response->failure);
-    else if (response->code == 401 || response->code == 403)
-        fail(forward, true, "the sequencer refuses the observer; the observer's log says why",
-             "status 401 or 403: --sequencer-token-file needs the rights read and submit, and a "
-             "sequencer on loopback needs a loopback URL");
-    else if (response->code == 421)
-        fail(forward, true, FOREIGN_TEXT, "it belongs to another network or namespace");
-    else if (response->code == 404 && forward->options.fall_back != NULL)
-        forward->options.fall_back(forward->options.context, forward->request);
+    const struct gateway *gateway = forward->gateway;
+    const struct gateway_options *options = &forward->options;
+    const struct answers_failure failure = answers_failure_of(response);
+
+    if (is_tracked(forward) && response->code == 200)
+        pins_remove(gateway->pins, &forward->hash);
+    else if (is_tracked(forward) && response->code == 504 && !options->ends_uncertain)
+        pins_add(gateway->pins, &forward->hash, forward->at);
+    /* A refusal would tell the client that nothing was ordered. */
+    if (forward->was_lost && response->code != 200)
+        end_uncertain(forward, "the observer got no answer from its sequencer");
+    else if (failure.text != NULL)
+        fail(forward, response->code != 0 || response->is_unsent, failure);
+    else if (response->code == 504 && options->ends_uncertain)
+        end_uncertain(forward, "the sequencer does not know yet whether it is ordered");
+    else if (response->code == 404 && options->fall_back != NULL)
+        options->fall_back(options->context, forward->request);
     else if (!pass_on(forward, response))
-        fail(forward, false, "the observer cannot read its sequencer's answer",
-             "the answer is malformed; is this URL a sequencer?");
-    else if (log_changed(&forward->gateway->failing_logged, false))
-        log_info("observer: the sequencer answers");
-    if (response->code == 200 && forward->options.on_end != NULL)
+        fail(forward, false, ANSWERS_MALFORMED);
+    else
+        answers_note_success(gateway->record);
+    if (response->code == 200 && options->on_end != NULL)
         report_end(&forward->options, SUBMITTED_OK, preblock_of(forward, response), "");
 }
 
-/* The observer does not know which rollup its clients want, so they get the sequencer's word to check. */
 static void on_header(void *context, const char *name, const char *value)
 {
     struct forward *forward = context;
-    uint8_t address[BASE58_TEXT_MAX];
 
     if (strcasecmp(name, PREBLOCK_HEADER) == 0 && value[strspn(value, "0123456789")] == '\0')
         (void)snprintf(forward->preblock, sizeof forward->preblock, "%s", value);
-    else if (strcasecmp(name, HTTP_ROLLUP_HEADER) == 0 && forward->request != NULL &&
-             base58_decode(address, BASE58_ROLLUP, value) == OK)
-        http_set_header(forward->request, HTTP_ROLLUP_HEADER, value);
-    else if (strcasecmp(name, HTTP_HISTORY_HEADER) == 0 && forward->request != NULL &&
-             value[strspn(value, "0123456789abcdef.")] == '\0')
-        http_set_header(forward->request, HTTP_HISTORY_HEADER, value);
-    else if (strcasecmp(name, DEV_HTTP_HEADER) == 0 && forward->request != NULL)
-        http_set_unexposed_header(forward->request, DEV_HTTP_HEADER, "1");
+    else if (forward->request != NULL)
+        answers_pass_header(forward->request, name, value);
 }
 
+/* ---- failover -------------------------------------------------------------------------------- */
+
+static bool wants_another(struct forward *forward, const struct http_response *response)
+{
+    struct sequencers *sequencers = forward->gateway->sequencers;
+    const struct gateway_options *options = &forward->options;
+
+    if (sequencers_note_response(sequencers, forward->at, response)) return true;
+    if (options->finds_outcome && response->code == 404) {
+        const uint32_t next =
+            sequencers_choose(sequencers, &(struct sequencers_need){.tried = options->need.tried,
+                                                                    .needs_history = true});
+
+        if (next == SEQUENCER_NONE || !sequencers_has_more(sequencers, next, forward->at))
+            return false;
+        return forward->options.need.needs_history = true;
+    }
+    if (!answers_is_poor(response)) return false;
+    /* A sequencer's own 503 says that nothing was submitted. A proxy's does not. */
+    if (!options->is_submission || (response->code == 503 && answers_is_json(response)))
+        return true;
+    forward->was_lost |= options->runs_once && sequencers_count(sequencers) > 1;
+    return options->runs_once;
+}
+
+static void start(struct forward *forward);
 static void stream_list(struct forward *forward);
+
+/* The request's call has ended, or is cancelled. */
+static void take_response(struct forward *forward, const struct http_response *response)
+{
+    struct gateway *gateway = forward->gateway;
+    const bool is_poor = wants_another(forward, response);
+
+    if (is_poor && answers_may_improve(&forward->kept, response, gateway->sequencers,
+                                       &forward->options.need)) {
+        forward->is_late = true;
+        gateway->forwarded--; /* it keeps its place */
+        start(forward);
+        return;
+    }
+    answer(forward, is_poor ? answers_best(&forward->kept, response) : response);
+    forward_free(forward);
+}
 
 static void on_done(void *context, const struct http_response *response)
 {
@@ -265,16 +279,23 @@ static void on_done(void *context, const struct http_response *response)
 
     forward->call = NULL;
     /* The sequencer names a pre-block only with status 200, so such a failure is one of the body. */
-    if (forward->options.is_list && !forward->options.is_stream && response->code == 0 &&
-        forward->preblock[0] != '\0') {
+    if (forward->options.is_list && !forward->is_stream && response->code == 0 &&
+        forward->preblock[0] != '\0')
         stream_list(forward);
-        return;
-    }
-    if (forward->request != NULL) answer(forward, response);
-    if (forward->stream == NULL || sse_is_idle(forward->stream)) forward_free(forward);
+    else if (forward->request != NULL)
+        take_response(forward, response);
+    else if (sse_is_idle(forward->stream))
+        forward_free(forward);
 }
 
-/* ---- streams --------------------------------------------------------------------------------- */
+static void give_up_call(struct forward *forward)
+{
+    http_call_cancel(forward->call);
+    forward->call = NULL;
+    take_response(forward, &(struct http_response){.failure = "no reply in time"});
+}
+
+/* ---- long lists ------------------------------------------------------------------------------ */
 
 static void on_drained(void *context)
 {
@@ -300,12 +321,8 @@ static void on_open(void *context)
                                         .on_end = on_stream_end,
                                         .context = forward};
 
-    if (forward->options.is_list) {
-        name_preblock(forward, &(struct http_response){.code = 200});
-        forward->stream = sse_open_json(forward->request, &options, SSE_JSON_BYTES_PER_S_MIN);
-    } else {
-        forward->stream = sse_open(forward->request, &options);
-    }
+    name_preblock(forward, &(struct http_response){.code = 200});
+    forward->stream = sse_open_json(forward->request, &options, SSE_JSON_BYTES_PER_S_MIN);
     forward->request = NULL;
     event_del(forward->deadline);
     if (forward->stream == NULL) forward_free(forward);
@@ -334,19 +351,29 @@ static bool read_timeout(uint64_t *ret_ms, const struct forward *forward)
            (text_read_decimal(ret_ms, text_view(text), 0) && *ret_ms <= TIMEOUT_MS_MAX);
 }
 
-/* The caller frees it. Of two parameters `after`, the sequencer reads the first. The time in the queue counts as waiting. */
+/* 0: the query's own `after` stands, if it has one. */
+static uint64_t after_of(const struct forward *forward)
+{
+    const struct gateway_options *options = &forward->options;
+
+    if (!options->reads_state ||
+        (options->after == 0 && http_query(forward->request, "after") != NULL))
+        return options->after;
+    return u64_max(options->after, sequencers_floor(forward->gateway->sequencers, forward->at));
+}
+
+/* The caller frees it. Of two parameters `after`, the sequencer reads the first. The time so far counts as waiting. */
 static char *target_of(const struct forward *forward)
 {
     char after[40] = "", timeout[40] = "", *target;
+    const uint64_t index = after_of(forward);
     uint64_t timeout_ms;
 
-    if (forward->options.after > 0)
-        (void)snprintf(after, sizeof after, "&after=%llu",
-                       (unsigned long long)forward->options.after);
-    if (forward->queued_us > 0 && forward->options.waits && read_timeout(&timeout_ms, forward))
-        (void)snprintf(timeout, sizeof timeout, "&timeout_ms=%llu",
-                       (unsigned long long)u64_minus(timeout_ms,
-                                                     (clock_now_us() - forward->queued_us) / 1000));
+    if (index > 0) (void)snprintf(after, sizeof after, "&after=%llu", (unsigned long long)index);
+    if (forward->is_late && forward->options.waits && read_timeout(&timeout_ms, forward))
+        (void)snprintf(
+            timeout, sizeof timeout, "&timeout_ms=%llu",
+            (unsigned long long)u64_minus(timeout_ms, (clock_now_us() - forward->begun_us) / 1000));
     char *given = http_target(forward->request, timeout[0] != '\0' ? "timeout_ms" : NULL);
     const int path_len = (int)strcspn(given, "?");
     if (given[path_len] == '?') given[path_len] = '&';
@@ -371,10 +398,11 @@ static void on_deadline(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (is_queued(forward))
-        http_fail_busy(forward->request, BUSY_TEXT, RETRY_MS);
-    else
-        answer(forward, &(struct http_response){.failure = "no reply in time"});
+    if (!is_queued(forward)) {
+        give_up_call(forward);
+        return;
+    }
+    http_fail_busy(forward->request, ANSWERS_BUSY_TEXT, ANSWERS_RETRY_MS);
     forward_free(forward);
 }
 
@@ -394,58 +422,70 @@ static void name_client(char *ret, size_t capacity, const struct forward *forwar
     (void)snprintf(ret, capacity, "X-Forwarded-For: %s", client);
 }
 
-static void start(struct forward *forward)
+static void call(struct forward *forward)
 {
     struct gateway *gateway = forward->gateway;
-    const struct observer_options *parts = observer_parts(gateway->observer);
     const struct http_request *request = forward->request;
-    const bool is_stream = forward->options.is_stream;
-    const bool is_list = forward->options.is_list, has_events = is_stream && !is_list;
-    const char *event_id = http_header(request, "Last-Event-ID");
     char *target = target_of(forward);
-    char forwarded[100], chain[100], resumed[EVENT_ID_BYTES_MAX + 20];
+    char forwarded[100];
 
     name_client(forwarded, sizeof forwarded, forward);
-    (void)snprintf(chain, sizeof chain, HTTP_CHAIN_HEADER ": %s", forward->gateway->chain);
-    (void)snprintf(resumed, sizeof resumed, "Last-Event-ID: %s", event_id != NULL ? event_id : "");
-    const char *const headers[] = {forwarded, chain,
-                                   has_events ? "Accept: text/event-stream" : NULL,
-                                   event_id != NULL ? resumed : NULL, NULL};
-    const struct http_call_options call = {
-        .group = is_stream ? NULL : gateway->calls,
-        .url = *parts->sequencer,
-        .tls = parts->to_sequencer.tls,
-        .token = parts->to_sequencer.token,
+    const char *const headers[] = {forwarded, sequencers_chain_line(gateway->sequencers), NULL};
+    struct http_call_options options = {
+        .group = forward->is_stream ? NULL : gateway->calls,
         .method = request->method,
         .path = target,
         .body = request->body,
         .is_binary = true,
         .headers = headers,
-        .connect_timeout_ms = CONNECT_MS_MAX,
-        .response_bytes_max = is_list ? LIST_BYTES_MAX : ANSWER_BYTES_MAX,
+        .connect_timeout_ms = ANSWERS_CONNECT_MS_MAX,
+        .response_bytes_max = forward->options.is_list ? LIST_BYTES_MAX : ANSWERS_BYTES_MAX,
         .on_header = on_header,
-        .on_chunk = is_stream ? on_chunk : NULL,
-        .on_open = is_stream ? on_open : NULL,
+        .on_chunk = forward->is_stream ? on_chunk : NULL,
+        .on_open = forward->is_stream ? on_open : NULL,
         .on_done = on_done,
         .context = forward,
     };
-    enter(forward, is_stream ? &gateway->streams : &gateway->requests, ANSWER_S_MAX * 1000);
-    gateway->forwarded++;
-    forward->call = http_call_start(gateway->base, &call);
+    sequencers_address(gateway->sequencers, &options, forward->at);
+    forward->preblock[0] = '\0';
+    forward->call = http_call_start(gateway->base, &options);
     free(target);
 }
 
-static bool is_event_id(const char *text)
+static void find_pin(struct forward *forward)
 {
-    for (size_t i = 0; text != NULL && text[i] != '\0'; i++)
-        if (i == EVENT_ID_BYTES_MAX || text[i] <= ' ' || text[i] > '~') return false;
-    return true;
+    const char *ticket = http_query(forward->request, "ticket");
+
+    crypto_hash(&forward->hash, &forward->request->body, 1);
+    const uint32_t at = pins_find(forward->gateway->pins, &forward->hash);
+    forward->is_pinned = at != SEQUENCER_NONE && (ticket == NULL || strcmp(ticket, "none") != 0);
+    if (forward->is_pinned) forward->options.need.tried = ~(1U << at);
+}
+
+/* At the best sequencer that it has not tried. */
+static void start(struct forward *forward)
+{
+    struct gateway *gateway = forward->gateway;
+    struct sequencers_need *need = &forward->options.need;
+
+    if (is_tracked(forward) && need->tried == 0) find_pin(forward);
+    enter(forward, forward->is_stream ? &gateway->streams : &gateway->requests,
+          ANSWER_S_MAX * 1000);
+    gateway->forwarded++;
+    forward->at = sequencers_choose(gateway->sequencers, need);
+    if (forward->at == SEQUENCER_NONE) {
+        answer(forward, &(struct http_response){.code = 421});
+        forward_free(forward);
+        return;
+    }
+    need->tried |= 1U << forward->at;
+    call(forward);
 }
 
 /* Of the forwarded requests, as the descriptors and the sequencer allow. */
 static uint32_t places(const struct gateway *gateway, bool is_long)
 {
-    const uint64_t stated = watch_rollup(observer_watch(gateway->observer))->waiting_max;
+    const uint64_t stated = sequencers_rollup(gateway->sequencers)->waiting_max;
     const uint64_t all = u64_min(gateway->forwarded_max,
                                  stated > POLL_PLACES ? stated - POLL_PLACES : PLACES_UNSTATED);
 
@@ -464,7 +504,7 @@ static void on_freed(evutil_socket_t fd, short what, void *context)
         start(TAILQ_FIRST(&gateway->long_queue));
 }
 
-/* A stream does not queue. */
+/* A long list does not queue. */
 static bool has_stream_place(const struct gateway *gateway, const struct http_request *request)
 {
     const uint64_t most = u64_min(STREAMS_MAX, gateway->forwarded_max / 4 * 3);
@@ -484,12 +524,12 @@ static bool has_stream_place(const struct gateway *gateway, const struct http_re
 static void stream_list(struct forward *forward)
 {
     if (!has_stream_place(forward->gateway, forward->request)) {
-        http_fail_busy(forward->request, BUSY_TEXT, RETRY_MS);
+        http_fail_busy(forward->request, ANSWERS_BUSY_TEXT, ANSWERS_RETRY_MS);
         forward_free(forward);
         return;
     }
-    forward->options.is_stream = true;
-    forward->preblock[0] = '\0';
+    forward->is_stream = true;
+    forward->options.need.tried &= ~(1U << forward->at);
     forward->gateway->forwarded--; /* it keeps its place */
     start(forward);
 }
@@ -499,13 +539,13 @@ static bool has_place(const struct gateway *gateway,
                       const struct http_request *request,
                       const struct gateway_options *options)
 {
-    const bool is_long = options->is_stream || options->waits;
+    const bool is_long = options->waits;
+    const uint32_t own = http_client_requests(request) - http_client_streams(request);
     const bool is_brief =
         !is_long && !options->is_submission && gateway->forwarded < places(gateway, false);
 
     return (is_brief || http_may_wait(request)) &&
-           (request->is_local || http_client_requests(request) <= places(gateway, is_long) / 2) &&
-           (!options->is_stream || has_stream_place(gateway, request));
+           (request->is_local || own <= places(gateway, is_long) / 2);
 }
 
 /* True with the reply made. */
@@ -513,19 +553,9 @@ static bool refuse(const struct gateway *gateway,
                    struct http_request *request,
                    const struct gateway_options *options)
 {
-    const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(gateway->observer));
-
-    if (observer_parts(gateway->observer)->sequencer == NULL)
-        http_fail(request, 501, "no_sequencer",
-                  "this observer serves no rollup: it runs without --sequencer-url");
-    else if (sequencer->is_foreign)
-        http_fail(request, 503, "sequencer_down", FOREIGN_TEXT);
-    else if (!is_event_id(http_header(request, "Last-Event-ID")))
-        http_fail(request, 400, "bad_request", "Last-Event-ID: expected the id of an event");
-    else if (!has_place(gateway, request, options))
-        http_fail_busy(request, BUSY_TEXT, RETRY_MS);
-    else
-        return false;
+    if (answers_refuse(gateway->sequencers, request)) return true;
+    if (has_place(gateway, request, options)) return false;
+    http_fail_busy(request, ANSWERS_BUSY_TEXT, ANSWERS_RETRY_MS);
     return true;
 }
 
@@ -546,43 +576,31 @@ void gateway_forward(struct gateway *gateway,
     gateway->count++;
     struct forwards *queue = options.waits ? &gateway->long_queue : &gateway->short_queue;
     uint64_t timeout_ms;
-    if (options.is_stream ||
-        (TAILQ_EMPTY(queue) && gateway->forwarded < places(gateway, options.waits))) {
+    forward->begun_us = clock_now_us();
+    if (TAILQ_EMPTY(queue) && gateway->forwarded < places(gateway, options.waits)) {
         start(forward);
         return;
     }
-    forward->queued_us = clock_now_us();
+    forward->is_late = true;
     enter(forward, queue,
           options.waits && read_timeout(&timeout_ms, forward) ? timeout_ms : TIMEOUT_MS_DEFAULT);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* Clients get five sixths of the spare ones, because a request can queue but a client that is refused cannot. */
-struct gateway_descriptors gateway_descriptors(void)
-{
-    const uint32_t all = waiting_raise_descriptors();
-    const uint32_t lowest = (uint32_t)u64_min(all / 2, GRPC_DESCRIPTORS_MAX);
-    const uint32_t spare = all - lowest - (uint32_t)u64_min(all / 8, OTHER_DESCRIPTORS_MAX);
-    const uint32_t clients = (uint32_t)u64_min(spare / 6 * 5, WAITING_CONNECTIONS_MAX);
-
-    return (struct gateway_descriptors){(int)lowest, clients, spare - clients};
-}
-
 struct gateway *gateway_open(struct event_base *base,
-                             const struct observer *observer,
+                             struct sequencers *sequencers,
+                             struct answers_record *record,
                              const struct sessions *sessions)
 {
     struct gateway *gateway = calloc(1, sizeof *gateway);
-    const struct gateway_descriptors descriptors = gateway_descriptors();
+    const struct descriptors descriptors = descriptors_share();
 
     CHECK(gateway != NULL);
-    const struct lineage *lineage = observer_parts(observer)->network->lineage;
-    const struct digest chain =
-        namespace_chain_id(&lineage_first(lineage)->digest, lineage_namespace(lineage));
-    hex_encode(gateway->chain, chain.bytes, HTTP_CHAIN_BYTES);
     gateway->base = base;
-    gateway->observer = observer;
+    gateway->sequencers = sequencers;
+    gateway->record = record;
+    gateway->pins = pins_new();
     gateway->sessions = sessions;
     gateway->forwarded_max = descriptors.forwarded;
     gateway->calls = http_group_new(base, descriptors.lowest);
@@ -615,35 +633,43 @@ void gateway_close(struct gateway *gateway)
     close_all(&gateway->requests);
     close_all(&gateway->streams);
     http_group_free(gateway->calls);
+    pins_free(gateway->pins);
     event_free(gateway->freed);
     free(gateway);
+}
+
+/* At a sequencer that lags, a wait would end with nothing. */
+static bool should_move(const struct forward *forward)
+{
+    const struct sequencers *sequencers = forward->gateway->sequencers;
+    const struct gateway_options *options = &forward->options;
+
+    return sequencers_should_leave(sequencers, &options->need, forward->at) ||
+           (options->waits && sequencers_have_better(sequencers, &options->need, forward->at));
+}
+
+/* One that moves goes to the end of its list, at a sequencer that answers. */
+static void tend(struct forwards *list)
+{
+    for (struct forward *forward = TAILQ_FIRST(list), *next; forward != NULL; forward = next) {
+        next = TAILQ_NEXT(forward, link);
+        if (forward->stream != NULL) {
+            if (sse_is_idle(forward->stream) && ++forward->age_s > SILENCE_S_MAX)
+                forward_free(forward);
+        } else if (should_move(forward)) {
+            give_up_call(forward);
+        }
+    }
 }
 
 void gateway_second(struct gateway *gateway)
 {
     on_freed(-1, 0, gateway); /* the sequencer may allow more now */
-    for (struct forward *forward = TAILQ_FIRST(&gateway->streams), *next; forward != NULL;
-         forward = next) {
-        next = TAILQ_NEXT(forward, link);
-        if (forward->stream == NULL) continue;
-        if (sse_is_idle(forward->stream) && ++forward->age_s > SILENCE_S_MAX)
-            forward_free(forward);
-        else
-            sse_probe(forward->stream);
-    }
-}
-
-const char *gateway_chain(const struct gateway *gateway)
-{
-    return gateway->chain;
+    if (sequencers_count(gateway->sequencers) > 1) tend(&gateway->requests);
+    tend(&gateway->streams);
 }
 
 uint32_t gateway_pending(const struct gateway *gateway)
 {
     return gateway->count;
-}
-
-uint64_t gateway_failures(const struct gateway *gateway)
-{
-    return gateway->failures;
 }

@@ -7,7 +7,12 @@
 #include "common/served/served.h"
 #include "common/service/service.h"
 #include "observer/embedded.h"
+#include "observer/web/descriptors.h"
 #include "observer/web/json.h"
+#include "sequencer/streams/streams.h"
+
+/* An outcome's rows can be large, and a stream whose client does not read holds one event. */
+#define ROW_STREAMS_MAX 64u
 
 /* ---- the network ----------------------------------------------------------------------------- */
 
@@ -75,7 +80,7 @@ static void get_readyz(void *context, struct http_request *request)
     struct observer_status status;
 
     observer_get_status(web->observer, &status);
-    if (observer_parts(web->observer)->sequencer != NULL)
+    if (sequencers_count(web->sequencers) > 0)
         http_set_header(request, "DSN-Sequencer",
                         watch_rollup(observer_watch(web->observer))->is_ready ? "ready"
                                                                               : "unready");
@@ -100,6 +105,8 @@ static void write_metrics(void *context, FILE *out)
 {
     const struct web *web = context;
     const struct api_counters relay = relay_counters(observer_parts(web->observer)->relay);
+    const struct subscribers_figures plain = subscribers_figures(web->subscribers);
+    const struct subscribers_figures rows = subscribers_figures(web->row_subscribers);
     struct observer_status status;
 
     observer_get_status(web->observer, &status);
@@ -125,8 +132,15 @@ static void write_metrics(void *context, FILE *out)
         {"reads_behind_total", "counter", (double)sessions_counters(web->sessions).refused,
          "Reads that were refused because this replica was behind their client."},
         {"forwarded", "gauge", gateway_pending(web->gateway),
-         "Requests and streams that are open to the sequencer."},
-        {"forward_failures_total", "counter", (double)gateway_failures(web->gateway),
+         "Requests that wait for a sequencer."},
+        {"ready_sequencers", "gauge", sequencers_ready(web->sequencers),
+         "Sequencers that are ready and do not lag."},
+        {"outcome_streams", "gauge", plain.streams + rows.streams, "Users' streams of outcomes."},
+        {"stream_wakeups_total", "counter", (double)(plain.wakes + rows.wakes),
+         "Times that an event woke one."},
+        {"stream_pages_total", "counter", (double)(plain.pages + rows.pages),
+         "Requests to a sequencer by which one began or caught up."},
+        {"forward_failures_total", "counter", (double)web->record.failures,
          "Requests that the sequencer did not answer, or refused because of the observer's token."},
     };
     metrics_write(out, "dsn_observer_", figures, sizeof figures / sizeof figures[0]);
@@ -323,7 +337,7 @@ static bool begin_request(void *context, struct http_request *request)
 
     if (watch_rollup(watch)->has_replaced || watch_is_replaced(watch)) http_close_after(request);
     name_namespace(web, request);
-    http_set_header(request, HTTP_CHAIN_HEADER, gateway_chain(web->gateway));
+    http_set_header(request, HTTP_CHAIN_HEADER, sequencers_chain(web->sequencers));
     archive_clear_read_error(web->archive);
     return sessions_intercept(web->sessions, request);
 }
@@ -344,6 +358,8 @@ static void on_second(void *context)
     if (observer_has_ended(web->observer)) events_end_at_tip(web->events);
     events_second(web->events, json_status(web->observer, 1));
     gateway_second(web->gateway);
+    subscribers_second(web->subscribers);
+    subscribers_second(web->row_subscribers);
     graph_tend(web->graph, events_are_news_wanted(web->events));
 }
 
@@ -360,6 +376,26 @@ static struct sessions *open_sessions(struct event_base *base, const struct obse
     const struct digest chain = namespace_chain_id(&parts->network->first.committee.digest,
                                                    lineage_namespace(parts->network->lineage));
     return sessions_open(base, parts->archive, &chain);
+}
+
+static void open_gateway(struct web *web, struct event_base *base)
+{
+    const struct descriptors descriptors = descriptors_share();
+    struct subscribers_options options = {
+        .base = base,
+        .sequencers = watch_sequencers(observer_watch(web->observer)),
+        .record = &web->record,
+        .feed = RELAY_FEED,
+        .streams_max = UINT32_MAX, /* the server's limit applies */
+        .pages_max = descriptors.pages,
+        .descriptor_min = descriptors.lowest};
+
+    web->sequencers = options.sequencers;
+    web->gateway = gateway_open(base, web->sequencers, &web->record, web->sessions);
+    web->subscribers = subscribers_open(&options);
+    options.feed = RELAY_FEED "?rows=true";
+    options.streams_max = ROW_STREAMS_MAX;
+    web->row_subscribers = subscribers_open(&options);
 }
 
 static json_t *describe(const struct web *web, bool is_wrapped)
@@ -380,7 +416,7 @@ enum status web_open(struct web **ret,
 {
     struct web *web = calloc(1, sizeof *web);
     const size_t count = sizeof routes / sizeof routes[0];
-    const struct gateway_descriptors descriptors = gateway_descriptors();
+    const struct descriptors descriptors = descriptors_share();
     const struct http_server_options options = {
         .routes = web->routes,
         .routes_count = count,
@@ -403,7 +439,7 @@ enum status web_open(struct web **ret,
     web->observer = observer;
     web->early = waiters_new(base, web);
     web->sessions = open_sessions(base, observer_parts(observer));
-    web->gateway = gateway_open(base, observer, web->sessions);
+    open_gateway(web, base);
     web->archive = observer_parts(observer)->archive;
     web->events = events_open(&(struct events_options){.base = base,
                                                        .preblock = web_preblock_event,
@@ -438,6 +474,8 @@ void web_close(struct web *web)
     web_events_close(web);
     graph_close(web->graph);
     events_close(web->events);
+    subscribers_close(web->subscribers);
+    subscribers_close(web->row_subscribers);
     gateway_close(web->gateway);
     sessions_close(web->sessions);
     http_server_close(web->server);

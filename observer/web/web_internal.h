@@ -8,6 +8,7 @@
 #include "observer/web/gateway.h"
 #include "observer/web/openapi.h"
 #include "observer/web/session.h"
+#include "observer/web/subscribers.h"
 #include "observer/web/web.h"
 
 #define LIST_MAX 100u
@@ -15,7 +16,10 @@
 struct web {
     struct web_options options;
     struct observer *observer;
+    struct sequencers *sequencers; /* its own */
+    struct answers_record record;
     struct gateway *gateway;
+    struct subscribers *subscribers, *row_subscribers;
     struct sessions *sessions; /* NULL: no replica */
     struct archive *archive;   /* its own */
     struct http_server *server;

@@ -9,6 +9,7 @@
 
 #define OUTCOME_ID_BYTES_MAX 80u
 
+#define OUTCOME_PATH         "/v1/outcomes/"
 #define TABLES_PATH          "/v1/tables"
 
 static bool reads_optimistic_state(const struct http_request *request)
@@ -33,9 +34,15 @@ static void forward(const struct web *web, struct http_request *request, bool is
         strcmp(request->path, "/state/subkeys") == 0 ||
         (is_octez && !is_final && strcmp(strrchr(request->path, '/'), "/subkeys") == 0);
     struct gateway_options options = {
-        .is_value = is_value, .is_octez = is_octez, .is_list = is_list, .waits = waits};
+        .is_value = is_value,
+        .is_octez = is_octez,
+        .is_list = is_list,
+        .waits = waits,
+        .reads_state = reads_optimistic_state(request),
+        .finds_outcome = strncmp(request->path, OUTCOME_PATH, strlen(OUTCOME_PATH)) == 0,
+        .need.needs_history = strcmp(request->path, "/v1/call-status") == 0};
 
-    if (seen > 0 && reads_optimistic_state(request)) {
+    if (seen > 0 && options.reads_state) {
         if (!web_query_number(&options.after, request, "after", 0, INT64_MAX)) return;
         options.after = u64_max(options.after, seen);
         options.waits = true;
@@ -90,7 +97,7 @@ void web_get_rollup(void *context, struct http_request *request)
 /* The id becomes part of the sequencer's URL, so it must not be a path such as "..". */
 void web_get_outcome(void *context, struct http_request *request)
 {
-    const char *id = request->path + strlen("/v1/outcomes/");
+    const char *id = request->path + strlen(OUTCOME_PATH);
 
     if (id[0] == '\0' || strchr(id, '.') != NULL || strlen(id) > OUTCOME_ID_BYTES_MAX)
         http_fail(request, 400, "bad_request", "id: expected " OUTCOME_ID_FORMS);
@@ -112,13 +119,30 @@ void web_get_rows(void *context, struct http_request *request)
                   TABLE_NAME_BYTES_MAX);
 }
 
+/* A cursor begins with the number of a pre-block. A descending list shows the present first, and may go back to the beginning. */
+static struct sequencers_need need_of_list(const struct http_request *request)
+{
+    const char *after = http_query(request, "after"), *only = http_query(request, "preblock");
+    const char *order = http_query(request, "order");
+    const bool is_descending = order != NULL && strcmp(order, "desc") == 0;
+    struct sequencers_need need = {.needs_history = true, .takes_lag = !is_descending};
+
+    if (after != NULL && !is_descending) need.after = strtoull(after, NULL, 10);
+    if (only != NULL) need.after = u64_max(need.after, u64_minus(strtoull(only, NULL, 10), 1));
+    return need;
+}
+
 void web_get_outcomes(void *context, struct http_request *request)
 {
     const struct web *web = context;
-    const char *accept = http_header(request, "Accept");
-    const bool is_stream = accept != NULL && strstr(accept, "text/event-stream") != NULL;
+    const char *accept = http_header(request, "Accept"), *rows = http_query(request, "rows");
+    const bool has_rows = rows != NULL && strcmp(rows, "true") == 0;
 
-    gateway_forward(web->gateway, request, (struct gateway_options){.is_stream = is_stream});
+    if (accept != NULL && strstr(accept, "text/event-stream") != NULL)
+        subscribers_add(has_rows ? web->row_subscribers : web->subscribers, request);
+    else
+        gateway_forward(web->gateway, request,
+                        (struct gateway_options){.need = need_of_list(request)});
 }
 
 /* A submission to the members, whose answer gets the token of its pre-block. */
@@ -242,7 +266,7 @@ static void forward_watched(const struct web *web,
     gateway_forward(web->gateway, request, options);
 }
 
-/* Replicas share a sequencer but no memory. With a fall-back, either could get the submission. */
+/* Replicas share their sequencers but no memory. With a fall-back, either could get the submission. */
 void web_issue_ticket(const struct web *web, struct http_request *request)
 {
     const struct observer_options *parts = observer_parts(web->observer);
@@ -250,7 +274,7 @@ void web_issue_ticket(const struct web *web, struct http_request *request)
     char own[RESENDS_PREFIX_DIGITS + 1];
 
     resends_issue(parts->resends, own);
-    if (parts->sequencer == NULL && !parts->is_replica)
+    if (parts->sequencers.count == 0 && !parts->is_replica)
         http_set_header(request, RESENDS_HEADER, own);
     else if (web->options.requires_sequencer && theirs[0] != '\0')
         http_set_header(request, RESENDS_HEADER, theirs);
@@ -262,22 +286,30 @@ void web_post_transaction(void *context, struct http_request *request)
 {
     struct web *web = context;
     const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(web->observer));
-    const bool is_required =
-        (web->options.requires_sequencer && observer_parts(web->observer)->sequencer != NULL) ||
-        sequencer->has_other_namespace || sequencer->outcomes == WATCH_OUTCOMES_YES;
+    const uint32_t count = sequencers_count(web->sequencers);
+    const char *ticket = http_query_flag(request, "ticket");
+    const bool is_call = sequencer->outcomes != WATCH_OUTCOMES_NO && wallet_is_call(request->body);
+    const bool is_required = (web->options.requires_sequencer && count > 0) ||
+                             sequencer->has_other_namespace ||
+                             sequencer->outcomes == WATCH_OUTCOMES_YES;
     const bool is_preferred =
-        observer_parts(web->observer)->sequencer != NULL && !sequencer->is_foreign &&
+        count > 0 && !sequencer->is_foreign &&
         (sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN || sequencer->is_wrapped);
-    const struct gateway_options options = {
+    struct gateway_options options = {
         .is_submission = true,
+        .runs_once = is_call && sequencer->takes_calls,
+        .need.ticket = is_call ? NULL : ticket,
         .amend =
             evidence_is_active(observer_parts(web->observer)->evidence) ? web_check_receipt : NULL,
         .fall_back = is_required ? NULL : submit_to_members,
         .context = web};
 
     http_charge(request, submission_messages(request->body, sequencer->wrapper) - 1);
-    if (is_required && http_query_flag(request, "ticket") == NULL &&
-        (sequencer->outcomes == WATCH_OUTCOMES_NO || !wallet_is_call(request->body)))
+    /* A ticket holds only at its issuer. If that is lost, the observer can still find the transaction in the pre-blocks. */
+    const bool is_watched =
+        is_required && !is_call && (ticket == NULL || (count > 1 && strcmp(ticket, "none") != 0));
+    options.ends_uncertain = is_watched && count > 1 && ticket == NULL;
+    if (is_watched)
         forward_watched(web, request, options);
     else if (is_required || is_preferred)
         gateway_forward(web->gateway, request, options);

@@ -14,6 +14,7 @@
 #include "sequencer/api/internal.h"
 #include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
+#include "sequencer/streams/streams.h"
 
 /* {"data": hex} of the largest transaction, with some air. */
 #define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
@@ -453,6 +454,8 @@ static void write_outcomes(FILE *stream,
          "Optimistic outcomes that forced bridge items changed."},
         {"outcome_streams", "gauge", outcome_streams_count(api->streams),
          "Open streams of outcomes."},
+        {"stream_wakeups_total", "counter", (double)outcome_streams_woken(api->streams),
+         "Times that progress woke one."},
         {"waiting_requests", "gauge", waits_count(api->waits),
          "Requests that wait for an outcome or a pre-block."},
         {"waiting_wakeups_total", "counter", (double)waits_asked(api->waits),
@@ -517,6 +520,9 @@ static void get_status(void *context, struct http_request *request)
         json_string("places are final when certified; values when L1 has them: /state/final"));
     json_object_set_new(object, "waiting_requests_limit",
                         json_integer(http_server_waiting_max(api->server)));
+    json_object_set_new(
+        object, "complete_from",
+        json_integer((json_int_t)outcome_header_complete_from(ahead_outcomes(api->ahead).header)));
     char ticket[RESENDS_PREFIX_DIGITS + 1];
     resends_issue(sequencer_resends(api->sequencer), ticket);
     json_object_set_new(object, "ticket", json_string(ticket));
@@ -565,6 +571,8 @@ static const struct http_route routes[] = {
     {"GET", "/v1/tables", api_get_tables, 0, "after final timeout_ms"},
     {"GET", "/v1/tables/*", api_get_rows, 0,
      "key prefix from to order limit cursor after final timeout_ms"},
+    {"GET", RELAY_FEED, api_get_outcomes, 0, HTTP_ANY_QUERY},
+    {"GET", RELAY_PAGE, api_get_outcome_page, 0, HTTP_ANY_QUERY},
     {"POST", "/", post_rpc, BODY_BYTES_MAX, HTTP_ANY_QUERY},
     {"GET", "/head", get_head, 0, HTTP_ANY_QUERY},
     {"GET", "/blocks/*", get_block, 0, HTTP_ANY_QUERY},

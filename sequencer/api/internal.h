@@ -164,5 +164,6 @@ void api_post_call_status(void *context, struct http_request *request);
 void api_get_outcome(void *context, struct http_request *request);
 void api_get_outcome_rows(void *context, struct http_request *request);
 void api_get_outcomes(void *context, struct http_request *request);
+void api_get_outcome_page(void *context, struct http_request *request);
 
 #endif

@@ -238,7 +238,8 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
     struct http_request *request = context;
     const struct outcomes_view view = ahead_outcomes(api->ahead);
     const char *accept = http_header(request, "Accept");
-    const bool is_stream = accept != NULL && strstr(accept, "text/event-stream") != NULL;
+    const bool is_stream = strcmp(request->path, "/v1/outcomes") != 0 || /* an observer's */
+                           (accept != NULL && strstr(accept, "text/event-stream") != NULL);
     const char *after = is_stream ? http_header(request, "Last-Event-ID") : NULL;
     struct outcome_reader reader = {0};
     int is_descending = 0;
@@ -277,4 +278,12 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
 void api_get_outcomes(void *context, struct http_request *request)
 {
     request_wait_for(context, request, answer_outcomes, CURSOR_WAIT_MS);
+}
+
+void api_get_outcome_page(void *context, struct http_request *request)
+{
+    const struct http_api *api = context;
+
+    if (!waits_ask(api->waits, answer_outcomes, request, http_query(request, "last") != NULL))
+        http_reply_json(request, 202, json_object());
 }

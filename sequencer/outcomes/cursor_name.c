@@ -51,11 +51,8 @@ static uint64_t ways(size_t zeros, uint32_t count)
     return result;
 }
 
-void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
-                       const struct cursor_history *history,
-                       const struct outcome_cursor *cursor)
+static void write_name(char *ret_text, const struct outcome_cursor *cursor, uint64_t name)
 {
-    uint64_t name = name_of(history, cursor, mark_of(history));
     size_t totals[NUMBERS + 1] = {0}; /* z(k) */
     char places[OUTCOME_CURSOR_TEXT_MAX];
     const char *number = places;
@@ -78,21 +75,48 @@ void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
     }
 }
 
-enum cursor_origin cursor_name_check(const struct cursor_history *history,
-                                     const struct outcome_cursor *cursor,
-                                     const char *text)
+/* False if the text has too many zeros. */
+static bool read_name(uint64_t *ret_name, const char *text)
 {
-    uint64_t name = 0;
     size_t total = 0;
 
+    *ret_name = 0;
     for (uint32_t k = 1; k <= NUMBERS; k++) {
         const size_t len = strcspn(text, ".");
 
         total += u64_min(strspn(text, "0"), len - 1);
-        if (total > CURSOR_ZEROS_MAX) return CURSOR_FOREIGN;
-        name += ways(total, k);
+        if (total > CURSOR_ZEROS_MAX) return false;
+        *ret_name += ways(total, k);
         text += len + 1;
     }
+    return true;
+}
+
+void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
+                       const struct cursor_history *history,
+                       const struct outcome_cursor *cursor)
+{
+    write_name(ret_text, cursor, name_of(history, cursor, mark_of(history)));
+}
+
+void cursor_name_write_like(char ret_text[CURSOR_TEXT_MAX],
+                            const struct cursor_history *history,
+                            const struct outcome_cursor *cursor,
+                            const char *model)
+{
+    uint64_t name;
+    const uint64_t mark = read_name(&name, model) && name / SUMS < MARKS ? name / SUMS : 0;
+
+    write_name(ret_text, cursor, name_of(history, cursor, mark));
+}
+
+enum cursor_origin cursor_name_check(const struct cursor_history *history,
+                                     const struct outcome_cursor *cursor,
+                                     const char *text)
+{
+    uint64_t name;
+
+    if (!read_name(&name, text)) return CURSOR_FOREIGN;
     if (name == 0) return CURSOR_UNNAMED;
     const uint64_t mark = name / SUMS;
     const uint64_t own = mark_of(history);

@@ -31,6 +31,12 @@ void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
                        const struct cursor_history *history,
                        const struct outcome_cursor *cursor);
 
+/* For whoever lacks `history->last`. `model` is the text of a cursor with the same `seen`, and may be `ret_text`. */
+void cursor_name_write_like(char ret_text[CURSOR_TEXT_MAX],
+                            const struct cursor_history *history,
+                            const struct outcome_cursor *cursor,
+                            const char *model);
+
 enum cursor_origin {
     CURSOR_MALFORMED,
     CURSOR_UNNAMED,  /* it has only the places */

@@ -4,6 +4,7 @@ import dataclasses
 import email.message
 import http.server
 import json
+import sys
 import threading
 from collections.abc import Callable
 from typing import Any
@@ -26,7 +27,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
 
     def begin(self, code: int, content_type: str, **headers: str) -> None:
         self.send_response(code)
-        for name, value in {"Content-Type": content_type, **headers}.items():
+        for name, value in {"Content-Type": content_type, **self.server.named, **headers}.items():
             self.send_header(name, value)
         self.end_headers()
 
@@ -36,10 +37,12 @@ class Exchange(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if self.path == "/":
+        if not self.server.awake.is_set():
+            self.rfile.read()
+        elif self.path == "/":
             self.reply(200, {"result": self.server.info})
         elif self.path == "/status":
-            self.reply(200, {"rollup_up": 1, "level": 1, "halt": self.server.halt})
+            self.reply(200, {"rollup_up": 1, "level": 1, "halt": self.server.halt, **self.server.status})
         elif self.path == "/v1/rollup":
             self.reply(*self.server.rollup)
         else:
@@ -63,12 +66,20 @@ class ScriptedSequencer(http.server.ThreadingHTTPServer):
         self.rollup = rollup
         self.halt: object = None
         self.info: dict[str, str] = {}
+        self.status: dict[str, object] = {}
+        self.named: dict[str, str] = {}  # headers of every answer
+        self.awake = threading.Event()  # otherwise it answers nothing, and closes nothing
+        self.awake.set()
         self.asked: list[Asked] = []
         self.script: Callable[[Exchange], None] = lambda exchange: exchange.reply(200, {})
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def answer_with(self, code: int, answer: object) -> None:
         self.script = lambda exchange: exchange.reply(code, answer)
+
+    def handle_error(self, request: Any, client_address: Any) -> None:
+        if not isinstance(sys.exc_info()[1], OSError):  # the observer may leave at any time
+            super().handle_error(request, client_address)
 
     def close(self) -> None:
         self.shutdown()

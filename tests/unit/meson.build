@@ -12,7 +12,7 @@ unit_tests = {
   'common/config': [['address', 'config', 'directory_label', 'key_file', 'layers', 'pasted', 'value'], common_dep, 30],
   'common/membership': [['loop_load', 'member_access', 'motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
-  'common/http': [['http_access', 'http_client', 'http_crowd', 'http_server', 'waiters'], [common_dep, pki_dep], 60],
+  'common/http': [['http_access', 'http_client', 'http_crowd', 'http_server', 'sse', 'waiters'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
   'proto/submission': [['resends'], proto_submission, 30],
   'proto/json': [['evidence_json'], [proto_json], 30],
@@ -42,6 +42,7 @@ unit_tests = {
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
   'sequencer/outcomes': [['outcome_history', 'outcome_json', 'timer_outcomes'], sequencer_dep, 120],
   'sequencer/rollup': [['rollup_copy', 'rollup_state'], [sequencer_dep, kernel_rig_dep], 120],
+  'sequencer/streams': [['audience'], sequencer_dep, 30],
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
 }
@@ -214,11 +215,6 @@ test('system_roots',
     link_args: '-Wl,--wrap=X509_STORE_load_file,--wrap=X509_STORE_load_path',
     include_directories: root, dependencies: [api_world_dep, common_dep, cmocka]),
   suite: ['unit', 'quick', 'sanitize'], timeout: 120)
-
-test('sse',
-  executable('test_sse', 'common/http/test_sse.c', link_args: '-Wl,--wrap=http_reply_stream',
-    include_directories: root, dependencies: [common_dep, cmocka]),
-  suite: ['unit', 'quick', 'sanitize'], timeout: 60)
 
 test('signing',
   executable('test_signing', 'consensus/node/test_signing.c', link_args: '-Wl,--wrap=api_set_signer,--wrap=carry_on',

@@ -12,7 +12,6 @@ import re
 import signal
 import sys
 import threading
-import time
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -74,6 +73,9 @@ def without_a_sequencer(cluster: Cluster) -> None:
     for flags, said in (
         (["--public-rollup-node-url", "https://node.example"], "only with --sequencer-url"),
         (["--sequencer-url", observer_url(observer), "--public-rollup-node-url", "javascript:1"], "expected an http"),
+        (["--sequencer-url", "http://127.0.0.1:1,"], "--sequencer-url: : expected http"),
+        (["--sequencer-url", "http://127.0.0.1:1,http://127.0.0.1:1"], "URL 2 repeats"),
+        (["--sequencer-url", ",".join(f"http://127.0.0.1:{n}" for n in range(1, 10))], "at most 8 URLs"),
     ):
         done = cluster.run(*program, *flags, code=2)
         check(said in done.stderr, f"{flags}: {done.stderr}")
@@ -153,64 +155,39 @@ def pages_of_other_origins_may_ask(observer: Observer) -> None:
         )
 
 
-def a_slow_client_gets_the_whole_stream(observer: Observer, sequencer: ScriptedSequencer) -> None:
-    """32 MB exceed every buffer on the way."""
-    events = [f"id: {i}\ndata: {'x' * 8000}\n\n".encode() for i in range(4000)]
-    opened = threading.Event()
-    written: list[int] = []
+def waits_leave_places(observer: Observer, sequencer: ScriptedSequencer) -> None:
+    released = threading.Event()
 
-    def stream(exchange: Exchange) -> None:
-        exchange.begin(200, "text/event-stream")
-        opened.wait()
-        for event in events:
-            written.append(exchange.wfile.write(event))
+    def hold(exchange: Exchange) -> None:
+        released.wait()
+        exchange.reply(200, {})
 
-    def has_stalled() -> bool:
-        before = len(written)
-        time.sleep(1)
-        return len(written) == before
+    def ask(path: str, client: str) -> http.client.HTTPConnection:
+        connection = http.client.HTTPConnection("127.0.0.1", observer.port, timeout=120)
+        connection.request("GET", path, headers={"X-Forwarded-For": client})
+        return stack.enter_context(contextlib.closing(connection))
 
-    sequencer.script = stream
-    response = request(observer, "/v1/outcomes?kind=deposit", {**STREAM, "Last-Event-ID": "4.2"})
-    opened.set()
-    headers = sequencer.asked[-1].headers
-    check((headers["Accept"], headers["Last-Event-ID"]) == ("text/event-stream", "4.2"), f"{headers}")
-    until(has_stalled, 60, "the sequencer has to wait")
-    check(len(written) < len(events), "the observer buffers what its client does not take")
-    check(response.read().replace(b":\n\n", b"") == b"".join(events), "the stream was changed")
-    wait_for_pending(observer, 0)
-    step("a stream opens at once, waits for its client and ends with the sequencer's")
-
-
-def streams_leave_places(observer: Observer, sequencer: ScriptedSequencer) -> None:
-    def idle(exchange: Exchange) -> None:
-        exchange.begin(200, "text/event-stream")
-        exchange.rfile.read()
-
-    sequencer.script = idle
+    sequencer.script = hold
+    sequencer.asked.clear()
     with contextlib.ExitStack() as stack:
-        for client, places in (("192.0.2.1", 45), ("192.0.2.2", 45), ("192.0.2.3", 0)):
-            streams = [
-                stack.enter_context(request(observer, "/v1/outcomes", {**STREAM, "X-Forwarded-For": client}))
-                for _ in range(places + 1)
-            ]
-            check(
-                [stream.status for stream in streams] == [200] * places + [429],
-                f"{client}: {[s.status for s in streams]}",
-            )
+        for count, client in (45, "192.0.2.1"), (90, "192.0.2.2"):
+            for _ in range(45):
+                ask("/v1/outcomes/item-1?wait=final", client)
+            wait_for_pending(observer, count)
+            check(ask("/v1/outcomes/item-1?wait=final", client).getresponse().status == 429, "over half of the places")
+        until(lambda: len(sequencer.asked) == 90, 60, "the sequencer has them")
         expect_error(observer.ask("/v1/outcomes/item-1?wait=final&timeout_ms=20"), 429, "busy")
         sequencer.answer_with(200, {})
-        check(observer.ask("/v1/transactions", b"x") == (200, {}), "streams keep submissions out")
-        queued = http.client.HTTPConnection("127.0.0.1", observer.port, timeout=120)
-        queued.request("GET", "/v1/outcomes/item-2?timeout_ms=20000&wait=final")
+        check(observer.ask("/v1/transactions", b"x") == (200, {}), "waits keep submissions out")
+        queued = ask("/v1/outcomes/item-2?timeout_ms=20000&wait=final", "192.0.2.3")
         wait_for_pending(observer, 91)
         check("item-2" not in sequencer.asked[-1].target, "a wait took a place of the submissions")
-    if queued.getresponse().status != 429:  # which a very slow machine gives
-        left = re.fullmatch(r"/v1/outcomes/item-2\?timeout_ms=(\d+)&wait=final", sequencer.asked[-1].target)
-        check(left and int(left[1]) < 20000, f"expected the rest of its time: {sequencer.asked[-1].target}")
-    queued.close()
+        released.set()
+        if queued.getresponse().status != 429:  # which a very slow machine gives
+            left = re.fullmatch(r"/v1/outcomes/item-2\?timeout_ms=(\d+)&wait=final", sequencer.asked[-1].target)
+            check(left and int(left[1]) < 20000, f"expected the rest of its time: {sequencer.asked[-1].target}")
     wait_for_pending(observer, 0)
-    step("streams leave places for other clients and for submissions, and a wait queues until they end")
+    step("waits leave places for other clients and for submissions, and a further one queues until they end")
 
 
 def failures_are_told_apart(observer: Observer, sequencer: ScriptedSequencer) -> None:
@@ -249,18 +226,16 @@ def the_default_holds_after_a_restart(observer: Observer) -> None:
 
 def stops_with_requests_open(observer: Observer, port: int) -> None:
     def hold(exchange: Exchange) -> None:
-        if exchange.path == "/v1/outcomes":
-            exchange.begin(200, "text/event-stream")
         exchange.rfile.read()
 
     sequencer = ScriptedSequencer(port)
     sequencer.script = hold
-    submission = http.client.HTTPConnection("127.0.0.1", observer.port)
+    submission, stream = (http.client.HTTPConnection("127.0.0.1", observer.port) for _ in range(2))
     submission.request("POST", "/v1/transactions", b"held")
-    with request(observer, "/v1/outcomes", STREAM):
-        wait_for_pending(observer, 2)
-        observer.process.signal(signal.SIGTERM)
-        check(observer.process.wait(30) == 0, f"the observer stops: {observer.process.tail()}")
+    stream.request("GET", "/v1/outcomes", headers=STREAM)
+    until(lambda: len(sequencer.asked) >= 3, 60, "the submission, the feed and a page are open")
+    observer.process.signal(signal.SIGTERM)
+    check(observer.process.wait(30) == 0, f"the observer stops: {observer.process.tail()}")
     sequencer.close()
 
 
@@ -291,8 +266,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     sequencer = ScriptedSequencer(port)
     requests_and_answers_pass(observer, sequencer)
     pages_of_other_origins_may_ask(observer)
-    a_slow_client_gets_the_whole_stream(observer, sequencer)
-    streams_leave_places(observer, sequencer)
+    waits_leave_places(observer, sequencer)
     failures_are_told_apart(observer, sequencer)
     the_default_holds_after_a_restart(observer)
     stops_with_requests_open(observer, port)

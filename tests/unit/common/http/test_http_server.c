@@ -461,20 +461,23 @@ static int open_stream(int *ret_stream, const char *headers)
     return fd;
 }
 
+/* Of one address. With an origin elsewhere, a request does not count as one of this machine. */
+#define CLIENT_STREAMS 96u
+
 static void streams_are_unbuffered_and_refused_with_a_reason(void **state)
 {
-    int clients[WAITING_STREAMS_MAX / 2 + 1], streams[WAITING_STREAMS_MAX / 2 + 1];
+    int clients[CLIENT_STREAMS + 1], streams[CLIENT_STREAMS + 1];
 
     (void)state;
-    open_server((struct http_server_options){.silence_s = 0});
-    for (size_t i = 0; i <= WAITING_STREAMS_MAX / 2; i++) {
-        clients[i] = open_stream(&streams[i], "");
-        if (i < WAITING_STREAMS_MAX / 2) assert_non_null(strstr(reply, "X-Accel-Buffering: no"));
+    open_server((struct http_server_options){.any_host = true});
+    for (size_t i = 0; i <= CLIENT_STREAMS; i++) {
+        clients[i] = open_stream(&streams[i], "Origin: https://dapp.example\r\n");
+        if (i < CLIENT_STREAMS) assert_non_null(strstr(reply, "X-Accel-Buffering: no"));
     }
     assert_non_null(strstr(reply, "HTTP/1.1 429 "));
     assert_non_null(strstr(reply, "Retry-After: 1\r\n"));
     assert_non_null(strstr(reply, "\"message\":\"too many streams from this address\""));
-    for (size_t i = 0; i <= WAITING_STREAMS_MAX / 2; i++) {
+    for (size_t i = 0; i <= CLIENT_STREAMS; i++) {
         (void)close(clients[i]);
         (void)close(streams[i]);
     }

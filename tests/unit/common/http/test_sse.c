@@ -1,12 +1,10 @@
 /* Goal: a client gets every byte in order however slowly it reads, and one that never reads or has left ends its stream
- * without blocking the loop. Method: the test holds the other end of the stream's pipe and turns the loop itself; the last
- * tests use a real server and a socket. */
+ * without blocking the loop. Method: a real server, whose loop the test turns itself while it holds the client's socket. */
 #include <event2/event.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 
+#include "common/http/conduit.h"
 #include "common/http/http.h"
 #include "tests/unit/loopback.h"
 #include "tests/unit/unit.h"
@@ -14,31 +12,16 @@
 #define NEVER_MS 3600000u
 
 static struct event_base *base;
+static struct http_server *server;
+static struct http_request *asked;
 static struct sse_stream *stream;
-static int client; /* the pipe's other end, or a socket */
+static int client;
 static uint32_t readies, ends;
-static char large[300000]; /* more than a pipe holds */
-
-/* NOLINTBEGIN(clang-diagnostic-reserved-identifier): the linker chooses these names. */
-int __real_http_reply_stream(struct http_request *request, const char *type);
-int __wrap_http_reply_stream(struct http_request *request, const char *type);
-/* NOLINTEND(clang-diagnostic-reserved-identifier) */
-int __wrap_http_reply_stream(struct http_request *request, const char *type)
-{
-    int fds[2];
-
-    if (request != NULL) return __real_http_reply_stream(request, type);
-    assert_int_equal(pipe2(fds, O_NONBLOCK), 0);
-    assert_true(fcntl(fds[1], F_SETPIPE_SZ, 65536) > 0);
-    client = fds[0];
-    return fds[1];
-}
+static char large[2000000]; /* more than the sockets hold */
 
 static void on_ready(void *context)
 {
     (void)context;
-    assert_true(sse_is_idle(stream));
-    assert_int_equal(sse_backlog(stream), 0);
     readies++;
 }
 
@@ -50,9 +33,44 @@ static void on_end(void *context)
     ends++;
 }
 
-static void open_stream(struct http_request *request, uint32_t stall_ms)
+static void on_request(void *context, struct http_request *request)
 {
-    stream = sse_open(request, &(struct sse_options){base, stall_ms, on_ready, on_end, NULL});
+    (void)context;
+    asked = request;
+}
+
+/* The reply to HTTP/1.0 has no chunks. */
+static struct http_request *ask(const char *version)
+{
+    client = loopback_connect(http_server_port(server));
+    assert_int_equal(setsockopt(client, SOL_SOCKET, SO_RCVBUF, &(int){65536}, sizeof(int)), 0);
+    dprintf(client, "GET / HTTP/%s\r\nHost: localhost\r\nConnection: close\r\n\r\n", version);
+    for (asked = NULL; asked == NULL;)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    return asked;
+}
+
+static void skip_head(void)
+{
+    for (uint32_t last = 0; last != 0x0d0a0d0a;) {
+        uint8_t byte;
+
+        assert_int_equal(read(client, &byte, 1), 1);
+        last = last << 8 | byte;
+    }
+}
+
+static void open_stream(uint32_t stall_ms)
+{
+    stream = sse_open(ask("1.0"), &(struct sse_options){base, stall_ms, on_ready, on_end, NULL});
+    assert_non_null(stream);
+}
+
+static void open_json(const char *version, uint32_t stall_ms, uint32_t bytes_per_s_min)
+{
+    stream =
+        sse_open_json(ask(version), &(struct sse_options){base, stall_ms, on_ready, on_end, NULL},
+                      bytes_per_s_min);
     assert_non_null(stream);
 }
 
@@ -68,11 +86,20 @@ static void turn(void)
     assert_true(event_base_loop(base, EVLOOP_ONCE | EVLOOP_NONBLOCK) >= 0);
 }
 
+static void turn_until(const uint32_t *count)
+{
+    while (*count == 0)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+}
+
+/* Ends the stream. The client gets exactly this body. */
 static void expect(const char *text)
 {
     char got[100] = "";
 
-    (void)!read(client, got, sizeof got - 1);
+    on_end(NULL);
+    skip_head();
+    assert_true(recv(client, got, sizeof got - 1, MSG_WAITALL) >= 0);
     assert_string_equal(got, text);
 }
 
@@ -95,85 +122,84 @@ static void a_slow_client_gets_every_byte_in_order(void **state)
 
     (void)state;
     unit_random_bytes(&seed, large, sizeof large);
-    open_stream(NULL, NEVER_MS);
+    open_stream(NEVER_MS);
     send_text(large, sizeof large / 2);
     send_text(large + sizeof large / 2, sizeof large / 2);
+    turn();
     assert_false(sse_is_idle(stream));
+    assert_int_equal(sse_room(stream), 0);
+    skip_head();
     for (size_t len = 0; len < sizeof got; turn()) {
-        const ssize_t taken = read(client, got + len, u64_min(1000, sizeof got - len));
+        const ssize_t taken = read(client, got + len, u64_min(5000, sizeof got - len));
 
         assert_true(taken > 0);
         len += (size_t)taken;
     }
     assert_memory_equal(got, large, sizeof large);
-    assert_int_equal(readies, 1);
+    turn_until(&readies);
+    assert_int_equal(sse_room(stream), CONDUIT_BYTES_MAX);
     assert_int_equal(ends, 0);
 }
 
 static void wakes_give_one_callback_from_the_loop(void **state)
 {
     (void)state;
-    open_stream(NULL, NEVER_MS);
+    open_stream(NEVER_MS);
     send_text("a", 1);
-    expect("a");
     assert_true(sse_is_idle(stream));
     sse_add(stream, "b", 1);
     sse_wake(stream);
     sse_wake(stream);
     assert_false(sse_is_idle(stream));
     assert_int_equal(readies, 0);
+    turn_until(&readies);
     turn();
-    turn();
-    expect("b");
     assert_int_equal(readies, 1);
+    expect("ab");
 }
 
 static void a_client_that_never_reads_ends_its_stream_in_spite_of_wakes(void **state)
 {
     (void)state;
-    open_stream(NULL, 50);
+    open_stream(50);
     send_text(large, sizeof large);
-    for (uint32_t i = 0; i < 1000 && ends == 0; i++) {
+    while (ends == 0) {
         send_text("x", 1);
         sse_wake(stream);
         assert_int_equal(poll(NULL, 0, 5), 0);
         turn();
     }
-    assert_int_equal(ends, 1);
     assert_int_equal(readies, 0);
 }
 
 static void a_client_that_reads_is_not_blamed_for_a_late_loop(void **state)
 {
-    static char got[65536];
+    static char got[sizeof large];
 
     (void)state;
-    open_stream(NULL, 1);
-    send_text(large, sizeof got + 1);
-    assert_true(read(client, got, sizeof got) > 0);
-    assert_int_equal(poll(NULL, 0, 30), 0); /* the deadline passes */
-    turn();
+    open_stream(1);
+    send_text(large, sizeof large);
+    /* Begins its deadline, and no more. */
+    assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    skip_head();
+    assert_int_equal(recv(client, got, sizeof got, MSG_WAITALL), sizeof got);
+    assert_int_equal(poll(NULL, 0, 30), 0);
+    turn_until(&readies);
     assert_int_equal(ends, 0);
-    assert_int_equal(readies, 1);
 }
 
-static void open_json(struct http_request *request, uint32_t stall_ms, uint32_t bytes_per_s_min)
-{
-    stream = sse_open_json(request, &(struct sse_options){base, stall_ms, on_ready, on_end, NULL},
-                           bytes_per_s_min);
-    assert_non_null(stream);
-}
-
-/* The client reads often enough for `stall_ms`. At the lowest rate it reads before every turn, so a late test cannot stall it. */
+/* The client reads before every turn, and so much that the connection has taken something since the last. */
 static void read_slowly(uint32_t bytes_per_s_min)
 {
-    static char got[4096];
+    static char got[sizeof large / 4];
 
-    open_json(NULL, 100, bytes_per_s_min);
+    open_json("1.0", 100, bytes_per_s_min);
     send_text(large, sizeof large);
-    for (uint32_t i = 0; ends == 0 && readies == 0; i++) {
-        assert_int_equal(poll(NULL, 0, 10), 0);
-        if (i % 3 == 0 || bytes_per_s_min == 1) assert_true(read(client, got, sizeof got) > 0);
+    turn();
+    skip_head();
+    for (uint32_t i = 0; i < 4 && ends == 0; i++) {
+        assert_int_equal(poll(NULL, 0, 60), 0);
+        assert_int_equal(recv(client, got, sizeof got, MSG_WAITALL), sizeof got);
         turn();
     }
 }
@@ -189,13 +215,14 @@ static void json_goes_on_for_a_client_above_the_rate(void **state)
 {
     (void)state;
     read_slowly(1);
-    assert_int_equal(readies, 1);
+    turn_until(&readies);
+    assert_int_equal(ends, 0);
 }
 
 static void json_gets_no_probe(void **state)
 {
     (void)state;
-    open_json(NULL, NEVER_MS, 1);
+    open_json("1.0", NEVER_MS, 1);
     sse_probe(stream);
     send_text("[]\n", 3);
     sse_probe(stream);
@@ -205,109 +232,60 @@ static void json_gets_no_probe(void **state)
 static void a_probe_never_splits_an_event(void **state)
 {
     (void)state;
-    open_stream(NULL, NEVER_MS);
+    open_stream(NEVER_MS);
     sse_probe(stream);
-    expect(":\n\n");
     send_text("data: 1\n", 8);
     sse_probe(stream);
     send_text("\n", 1);
     sse_probe(stream);
-    expect("data: 1\n\n:\n\n");
     sse_wake(stream);
     sse_probe(stream);
-    assert_int_equal(sse_backlog(stream), 0);
+    turn_until(&readies);
+    expect(":\n\ndata: 1\n\n:\n\n");
 }
 
 static void a_probe_finds_that_the_client_has_left(void **state)
 {
     (void)state;
-    open_stream(NULL, NEVER_MS);
+    open_stream(NEVER_MS);
     assert_int_equal(close(client), 0);
     client = -1;
-    sse_probe(stream);
-    assert_int_equal(ends, 0);
-    turn();
-    assert_int_equal(ends, 1);
-}
-
-static void get_events(void *stall_ms, struct http_request *request)
-{
-    open_stream(request, *(uint32_t *)stall_ms);
-}
-
-/* Sends events to a socket that is never read, and closed if `leaves`, until the stream ends. */
-static void send_until_the_end(uint32_t stall_ms, bool leaves)
-{
-    static const struct http_route route = {"GET", "/", get_events, 0, ""};
-    static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
-    const struct http_server_options options = {.routes = &route,
-                                                .routes_count = 1,
-                                                .context = &stall_ms,
-                                                .base = base,
-                                                .silence_s = NEVER_MS / 1000};
-    struct http_server *server;
-    struct error_line error;
-
-    assert_int_equal(http_server_open(&server, &(struct address){"127.0.0.1", 0}, &options, &error),
-                     OK);
-    client = loopback_connect(http_server_port(server));
-    assert_int_equal(write(client, request, strlen(request)), strlen(request));
-    while (stream == NULL)
-        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    if (leaves) {
-        assert_int_equal(close(client), 0);
-        client = -1;
-    }
     while (ends == 0) {
-        if (sse_is_idle(stream))
-            send_text(large, sizeof large);
-        else
-            assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+        sse_probe(stream);
+        assert_int_equal(poll(NULL, 0, 1), 0);
+        turn();
     }
-    http_server_close(server);
-    assert_int_equal(ends, 1);
 }
 
-static void a_socket_that_is_never_read_ends_its_stream(void **state)
+/* The memory that clients can hold by not reading is shared. */
+static void streams_have_less_room_while_others_hold_much(void **state)
 {
     (void)state;
-    send_until_the_end(100, false);
-}
-
-static void a_socket_that_is_closed_ends_its_stream(void **state)
-{
-    (void)state;
-    send_until_the_end(NEVER_MS, true);
-}
-
-static void get_json(void *text, struct http_request *request)
-{
-    open_json(request, NEVER_MS, 1);
-    send_text(text, strlen(text));
-    on_end(NULL);
+    open_stream(NEVER_MS);
+    struct sse_stream *other = stream;
+    const int other_client = client;
+    open_stream(NEVER_MS);
+    for (size_t held = 0; held < CONDUITS_AMPLE_BYTES_MAX + sizeof large; held += sizeof large)
+        send_text(large, sizeof large);
+    assert_int_equal(sse_room(other), CONDUIT_BYTES_MIN);
+    assert_int_equal(close(client), 0);
+    client = other_client;
+    turn_until(&ends);
+    assert_int_equal(sse_room(other), CONDUIT_BYTES_MAX);
+    stream = other;
 }
 
 /* True if the reply with this text has HTTP's last chunk. */
 static bool arrives_whole(const char *text)
 {
-    static const struct http_route route = {"GET", "/", get_json, 0, ""};
-    static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
-    char body[10], got[1000] = "";
-    const struct http_server_options options = {
-        .routes = &route, .routes_count = 1, .context = body, .base = base};
-    struct http_server *server;
-    struct error_line error;
+    char got[1000] = "";
 
-    memcpy(body, text, strlen(text) + 1);
-    assert_int_equal(http_server_open(&server, &(struct address){"127.0.0.1", 0}, &options, &error),
-                     OK);
-    const int fd = loopback_connect(http_server_port(server));
-    assert_int_equal(write(fd, request, strlen(request)), strlen(request));
-    for (ends = 0; ends == 0;)
-        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-    (void)recv(fd, got, sizeof got - 1, MSG_WAITALL);
-    assert_int_equal(close(fd), 0);
-    http_server_close(server);
+    open_json("1.1", NEVER_MS, 1);
+    send_text(text, strlen(text));
+    on_end(NULL);
+    (void)recv(client, got, sizeof got - 1, MSG_WAITALL);
+    assert_int_equal(close(client), 0);
+    client = -1;
     return strstr(got, "\r\n0\r\n\r\n") != NULL;
 }
 
@@ -318,14 +296,29 @@ static void json_that_ends_early_breaks_its_connection(void **state)
     assert_false(arrives_whole("[1,2"));
 }
 
+static void a_stream_after_the_end_of_its_server_is_none(void **state)
+{
+    struct http_request *request = ask("1.1");
+
+    (void)state;
+    http_server_close(server);
+    server = NULL;
+    assert_null(sse_open(request, &(struct sse_options){base, NEVER_MS, on_ready, on_end, NULL}));
+}
+
 static int set_up(void **state)
 {
+    static const struct http_route route = {"GET", "/", on_request, 0, ""};
+    struct error_line error;
+
     (void)state;
     base = event_base_new();
     stream = NULL;
     client = -1;
     readies = ends = 0;
-    return 0;
+    const struct http_server_options options = {
+        .routes = &route, .routes_count = 1, .base = base, .silence_s = NEVER_MS / 1000};
+    return http_server_open(&server, &(struct address){"127.0.0.1", 0}, &options, &error);
 }
 
 static int tear_down(void **state)
@@ -333,6 +326,7 @@ static int tear_down(void **state)
     (void)state;
     sse_close(stream);
     if (client >= 0) (void)close(client);
+    http_server_close(server);
     event_base_free(base);
     return 0;
 }
@@ -352,11 +346,10 @@ int main(void)
         TEST(json_gets_no_probe),
         TEST(a_probe_never_splits_an_event),
         TEST(a_probe_finds_that_the_client_has_left),
-        TEST(a_socket_that_is_never_read_ends_its_stream),
-        TEST(a_socket_that_is_closed_ends_its_stream),
+        TEST(streams_have_less_room_while_others_hold_much),
+        TEST(a_stream_after_the_end_of_its_server_is_none),
         TEST(json_that_ends_early_breaks_its_connection),
     };
 
-    (void)signal(SIGPIPE, SIG_IGN); /* as a server does */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,4 @@
+sequencer_streams_sources = files(
+  'audience.c',
+  'relay.c',
+)
