@@ -143,6 +143,9 @@ struct db_scan {
 bool db_next(struct db *db, struct db_scan *scan);
 void db_end(struct db *db, struct db_scan *scan);
 
+/* As db_next, but goes to the first row at or beyond `key`, which is within the bounds. Stays if the scan is there already. */
+bool db_seek(struct db *db, struct db_scan *scan, struct bytes key);
+
 /* ---- writing --------------------------------------------------------------------------------- */
 
 /* These add to the batch. */

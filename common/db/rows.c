@@ -1,7 +1,9 @@
 #include "common/db/internal.h"
 
 /* RocksDB's kMemtableTier. */
-#define READ_ONLY_MEMORY 3
+#define READ_ONLY_MEMORY  3
+
+#define STEPS_BEFORE_SEEK 2u
 
 static const char *chars(struct bytes bytes)
 {
@@ -53,7 +55,7 @@ static rocksdb_iterator_t *new_iterator(struct db *db,
                : rocksdb_create_iterator_cf(db->handle, reads, db->families[family]);
 }
 
-static void begin_scan(struct db *db, struct db_scan *scan)
+static void open_scan(struct db *db, struct db_scan *scan)
 {
     rocksdb_column_family_handle_t *const in = db->families[scan->family];
     const struct bytes from = scan->from, before = scan->before;
@@ -70,6 +72,13 @@ static void begin_scan(struct db *db, struct db_scan *scan)
             in == NULL
                 ? rocksdb_writebatch_wi_create_iterator_with_base(db->held, scan->rows)
                 : rocksdb_writebatch_wi_create_iterator_with_base_cf(db->held, scan->rows, in);
+}
+
+static void begin_scan(struct db *db, struct db_scan *scan)
+{
+    const struct bytes from = scan->from, before = scan->before;
+
+    open_scan(db, scan);
     if (scan->is_descending && before.len > 0)
         rocksdb_iter_seek_for_prev(scan->rows, chars(before), before.len);
     else if (scan->is_descending)
@@ -107,6 +116,27 @@ bool db_next(struct db *db, struct db_scan *scan)
     if (scan->before.len > 0 && !is_lower(scan->key, scan->before))
         return scan->is_descending && db_next(db, scan);
     return scan->from.len == 0 || !is_lower(scan->key, scan->from);
+}
+
+static bool is_short_of(const struct db_scan *scan, struct bytes key)
+{
+    return scan->is_descending ? is_lower(key, scan->key) : is_lower(scan->key, key);
+}
+
+bool db_seek(struct db *db, struct db_scan *scan, struct bytes key)
+{
+    if (scan->rows == NULL) {
+        open_scan(db, scan);
+    } else {
+        /* A step costs a fraction of a search. */
+        for (uint32_t i = 0; i < STEPS_BEFORE_SEEK && is_short_of(scan, key); i++)
+            if (!db_next(db, scan)) return false;
+        if (!is_short_of(scan, key)) return true;
+    }
+    (scan->is_descending ? rocksdb_iter_seek_for_prev : rocksdb_iter_seek)(scan->rows, chars(key),
+                                                                           key.len);
+    return read_row(db, scan) && (scan->before.len == 0 || is_lower(scan->key, scan->before)) &&
+           (scan->from.len == 0 || !is_lower(scan->key, scan->from));
 }
 
 void db_end(struct db *db, struct db_scan *scan)

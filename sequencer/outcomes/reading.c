@@ -66,11 +66,13 @@ bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
+#define ROW_WORK   (OUTCOMES_BYTES_MAX / OUTCOMES_ROWS_MAX)
+#define ENTRY_WORK 64u
+
 struct pass {
     struct outcome_reader *reader;
     const struct outcomes_view *view;
-    uint32_t rows;
-    size_t bytes;
+    size_t work; /* in bytes, as OUTCOMES_BYTES_MAX */
 };
 
 static bool matches(const struct outcome_filter *filter,
@@ -90,6 +92,18 @@ static bool matches(const struct outcome_filter *filter,
     return true;
 }
 
+/* An entry can be as short as four bytes, and still becomes objects of JSON. */
+static size_t work_of(const struct outcome_row *row)
+{
+    struct bytes entries = row->outcome.entries;
+    struct outcome_entry entry;
+    size_t work = ROW_WORK + entries.len + row->changes.first.len;
+
+    while (outcome_next_entry(&entry, &entries))
+        work += ENTRY_WORK;
+    return work;
+}
+
 /* Counts the row, and gives it to the reader if that wants it. False ends the scan. */
 static bool offer(struct pass *pass,
                   const struct outcome_row *row,
@@ -98,23 +112,27 @@ static bool offer(struct pass *pass,
 {
     struct outcome_reader *reader = pass->reader;
 
-    pass->bytes += OUTCOME_HEAD_BYTES + row->outcome.entries.len + row->changes.first.len;
+    pass->work += work_of(row);
     if (is_wanted && !reader->take(reader->context, row, news)) return false;
-    return ++pass->rows < OUTCOMES_ROWS_MAX && pass->bytes < OUTCOMES_BYTES_MAX;
+    return pass->work < OUTCOMES_BYTES_MAX;
 }
 
-/* Uses the index if the filter has a tag. False if the scan ended early. */
+/* Uses the index if the filter has tags. A place that the search tried in vain matches no filter. False if the scan ended early. */
 static bool scan(struct pass *pass, struct outcome_scan range)
 {
     const struct outcome_filter *filter = &pass->reader->filter;
-    const struct tag kind = tag_of_number(TAG_KIND, filter->kind);
+    struct tag tags[OUTCOME_SEARCH_TAGS_MAX];
+    uint32_t count = 0;
 
-    if (filter->has_kind && filter->kind != OUTCOME_TRANSACTION) range.tag = &kind;
-    if (filter->count > 0) range.tag = &filter->tags[0];
+    for (; count < filter->count; count++)
+        tags[count] = filter->tags[count];
+    if (filter->has_kind && filter->kind != OUTCOME_TRANSACTION)
+        tags[count++] = tag_of_number(TAG_KIND, filter->kind);
     range.after = place_max(range.after, pass->view->header->floor);
     range.until = place_min(range.until, pass->view->header->last);
     range.context = pass;
-    return outcome_store_scan(pass->view->store, &range);
+    return count == 0 ? outcome_store_scan(pass->view->store, &range)
+                      : outcome_store_search(pass->view->store, &range, tags, count);
 }
 
 static bool is_final(const struct pass *pass, const struct outcome_row *row)

@@ -21,7 +21,7 @@ bool outcomes_may_lack(const struct outcomes_view *view, const struct outcome_ro
 /* All zeros: every outcome. */
 struct outcome_filter {
     uint32_t count;
-    struct tag tags[3]; /* of an account, a token and an event; the more selective one first */
+    struct tag tags[3]; /* of an account, a token and an event */
     bool has_kind;
     enum outcome_kind kind;
     bool is_migration; /* with the kind OUTCOME_END_BLOCK */

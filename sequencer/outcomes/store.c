@@ -144,6 +144,69 @@ bool outcome_store_scan(struct outcome_store *store, const struct outcome_scan *
     return goes_on;
 }
 
+/* A scan of one tag's keys, or of the rows. */
+struct walk {
+    const struct tag *tag;
+    struct key lower;
+    struct key upper;
+    struct db_scan keys;
+};
+
+static void begin_walk(struct walk *walk, const struct tag *tag, const struct outcome_scan *scan)
+{
+    *walk = (struct walk){
+        .tag = tag, .lower = key_of(tag, scan->after), .upper = key_of(tag, scan->until)};
+    walk->keys = (struct db_scan){.from = {walk->lower.bytes, walk->lower.len + 1},
+                                  .before = {walk->upper.bytes, walk->upper.len + 1},
+                                  .is_descending = scan->is_descending};
+}
+
+static struct place place_of_walk(const struct walk *walk)
+{
+    struct reader reader = reader_make(walk->keys.key.data, walk->keys.key.len);
+
+    (void)reader_view(&reader, walk->lower.len - PLACE_BYTES);
+    return place_decode(&reader);
+}
+
+static bool walk_to(struct outcome_store *store, struct walk *walk, struct place place)
+{
+    const struct key key = key_of(walk->tag, place);
+
+    return db_seek(store->db, &walk->keys, view_of(&key));
+}
+
+bool outcome_store_search(struct outcome_store *store,
+                          const struct outcome_scan *scan,
+                          const struct tag *tags,
+                          uint32_t count)
+{
+    struct walk walks[OUTCOME_SEARCH_TAGS_MAX + 1]; /* the last one is of the rows */
+    bool goes_on = true;
+
+    CHECK(count >= 1 && count <= OUTCOME_SEARCH_TAGS_MAX && scan->tag == NULL);
+    if (place_compare(scan->after, scan->until) >= 0) return true;
+    for (uint32_t i = 0; i <= count; i++)
+        begin_walk(&walks[i], i < count ? &tags[i] : NULL, scan);
+    for (bool has_place = db_next(store->db, &walks[0].keys); has_place;) {
+        struct outcome_row row = {.place = place_of_walk(&walks[0])};
+        uint32_t at = 1;
+
+        while (at <= count && (has_place = walk_to(store, &walks[at], row.place)) &&
+               place_compare(place_of_walk(&walks[at]), row.place) == 0)
+            at++;
+        if (!has_place) break;
+        if (at <= count || decode_row(&row, store, walks[count].keys.value))
+            goes_on = scan->visit(scan->context, &row);
+        /* Nothing matches before the next place of the walk that lacks this one. */
+        has_place = goes_on && (at <= count ? walk_to(store, &walks[0], place_of_walk(&walks[at]))
+                                            : db_next(store->db, &walks[0].keys));
+    }
+    for (uint32_t i = 0; i <= count; i++)
+        db_end(store->db, &walks[i].keys);
+    return goes_on;
+}
+
 static bool take_first(void *context, const struct outcome_row *row)
 {
     *(struct outcome_row *)context = *row;

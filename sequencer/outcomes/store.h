@@ -99,4 +99,12 @@ struct outcome_scan {
 /* False if `visit` ended it. */
 bool outcome_store_scan(struct outcome_store *store, const struct outcome_scan *scan);
 
+/* The same for the rows that have or had all of 1 to OUTCOME_SEARCH_TAGS_MAX tags, which it finds in the index alone. `visit` also
+ * gets each place that it tries in vain, as a row of zeros but for the place, and so can end a long search. */
+#define OUTCOME_SEARCH_TAGS_MAX 4u
+bool outcome_store_search(struct outcome_store *store,
+                          const struct outcome_scan *scan,
+                          const struct tag *tags,
+                          uint32_t count);
+
 #endif

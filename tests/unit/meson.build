@@ -40,7 +40,7 @@ unit_tests = {
   'sequencer/ahead': [['outcome_reports'], sequencer_dep, 30],
   'sequencer/calls': [['in_flight', 'overload', 'wakeup_plan'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
-  'sequencer/outcomes': [['outcome_history', 'outcome_json', 'timer_outcomes'], sequencer_dep, 120],
+  'sequencer/outcomes': [['outcome_filters', 'outcome_history', 'outcome_json', 'timer_outcomes'], sequencer_dep, 120],
   'sequencer/rollup': [['rollup_copy', 'rollup_state'], [sequencer_dep, kernel_rig_dep], 120],
   'sequencer/streams': [['audience'], sequencer_dep, 30],
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
