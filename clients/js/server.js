@@ -8,6 +8,8 @@ import { schedule } from "./time.js";
 const ANSWER_CHARS_MAX = 1 << 22;
 const PROOF_CHARS_MAX = 36 << 20; // a proof has up to 100,000 headers
 const EVENT_CHARS_MAX = 1 << 20;
+const CONTAINERS_SPARE = 1 << 16;
+const CHARS_PER_CONTAINER = 32;
 /** A proxy or a node that answers with one of these has not passed the request on, whatever its body is. */
 const REFUSALS = { 401: "Unauthorized", 403: "Forbidden", 413: "Request Entity Too Large", 429: "Too Many Requests" };
 const CLOSED = new Error("the exchange was closed"); // made once, because every exchange ends with it
@@ -88,7 +90,21 @@ async function readAll(pieces, limit = ANSWER_CHARS_MAX) {
   return text;
 }
 
-export const readJson = async (pieces, limit) => JSON.parse(await readAll(pieces, limit));
+/** An object or an array takes up to 40 times its two characters of memory, so their number is limited first. */
+function parseJson(text) {
+  let left = CONTAINERS_SPARE + text.length / CHARS_PER_CONTAINER;
+  let isInString = false;
+  for (let at = 0; at < text.length && left >= 0; at++) {
+    const character = text[at];
+    if (character === '"') isInString = !isInString;
+    else if (character === "\\") at++;
+    else if (!isInString && (character === "{" || character === "[")) left--;
+  }
+  if (left < 0) throw new Error(`too many values for ${text.length} characters of JSON`);
+  return JSON.parse(text);
+}
+
+export const readJson = async (pieces, limit) => parseJson(await readAll(pieces, limit));
 
 /** The header has seconds or a date. */
 function retryAfterOf({ headers }) {
@@ -237,7 +253,7 @@ export class Server {
         if (field === "id") id = value;
         if (field !== "data") continue;
         deadline.stop();
-        yield [name, JSON.parse(value), id, history];
+        yield [name, parseJson(value), id, history];
         deadline.start(silenceMs);
       }
       throw new Error("the stream has ended");

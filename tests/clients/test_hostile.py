@@ -142,6 +142,8 @@ CASES = {
     "floods the head": Case("find", lambda *_: flood(OK, b"X: " + b"x" * 60000 + b"\r\n")),
     "floods the body": Case("find", lambda *_: flood(OK + b"\r\n", b" " * 60000), text="an answer of more than"),
     "has a long proof": Case("proof", lambda *_: [answer({"headers": ["00" * 153] * 15000})], "done", "15000"),
+    "lists empty objects": Case("proof", lambda *_: [answer({"headers": [{}] * 200000})], text="too many values"),
+    "quotes brackets": Case("proof", lambda *_: [answer({"headers": ["\\", '"' + "{[" * 100000]})], "done", "2"),
     "hangs up": Case("find", lambda *_: []),
     "hangs up early": Case("find", lambda *_: [OK + b"Content-Length: 1000\r\n\r\n{"]),
     "nests deeply": Case("find", lambda *_: [OK + b"\r\n" + b"[" * 1000000]),

@@ -20,6 +20,8 @@ T = TypeVar("T")
 ANSWER_BYTES_MAX = 1 << 22
 PROOF_BYTES_MAX = 36 << 20  # a proof has up to 100,000 headers
 EVENT_BYTES_MAX = 1 << 20
+CONTAINERS_SPARE = 1 << 16
+BYTES_PER_CONTAINER = 32
 BLANKS = " \t\r\n\xa0\ufeff"  # around a value that was read from a file
 # A proxy or a node that answers with one of these has not passed the request on, whatever its body is.
 REFUSING_STATUSES = (401, 403, 413, 429)
@@ -178,7 +180,7 @@ class Server:
                 if field == b"event":
                     name = value.decode()
                 elif field == b"data":
-                    yield name, json.loads(value)
+                    yield name, parse_json(value)
                     line.extend(silence)
 
 
@@ -195,8 +197,18 @@ def read_body(response: http.client.HTTPResponse, line: Line, limit: int = ANSWE
     return text
 
 
+def parse_json(text: bytes) -> Any:
+    """An object or an array takes up to 40 times its two bytes of memory, so their number is limited first."""
+    most = CONTAINERS_SPARE + len(text) // BYTES_PER_CONTAINER
+    if text.count(b"{") + text.count(b"[") > most:
+        bare = re.sub(rb'"[^"]*"', b"", text.replace(b"\\\\", b"").replace(b'\\"', b""))
+        if bare.count(b"{") + bare.count(b"[") > most:
+            raise ValueError(f"too many values for {len(text)} bytes of JSON")
+    return json.loads(text.decode("utf-8-sig"))
+
+
 def read_json(response: http.client.HTTPResponse, line: Line, limit: int = ANSWER_BYTES_MAX) -> Any:
-    return json.loads(read_body(response, line, limit))
+    return parse_json(read_body(response, line, limit))
 
 
 def read_retry_after(response: http.client.HTTPResponse) -> Optional[float]:

@@ -5,7 +5,6 @@ If the committee was replaced, it gives a gap, and then all outcomes of the new 
 from __future__ import annotations
 
 import contextlib
-import json
 import time
 import urllib.parse
 from collections.abc import Callable, Generator
@@ -17,7 +16,7 @@ from dsn.endpoints import PAUSE_SECONDS, PAUSE_SECONDS_MAX, Endpoints, is_perman
 from dsn.errors import Error, Refused, Unreachable
 from dsn.outcome import Outcome, read_outcome
 from dsn.rollup_server import last_history
-from dsn.server import EVENT_BYTES_MAX, FOREIGN_CODE, Server, history_of
+from dsn.server import EVENT_BYTES_MAX, FOREIGN_CODE, Server, history_of, parse_json
 from dsn.stop import Endless, pause
 
 SILENCE_SECONDS = 15.0  # three of the sequencer's heartbeats
@@ -54,7 +53,7 @@ def read_events(server: Server, path: str, seconds: float,
             elif not text.strip() and b"data" in fields:
                 name = fields.get(b"event", b"").decode()
                 has_outcome = name in ("optimistic", "changed", "final")
-                outcome = read_event_outcome(server, json.loads(fields[b"data"]), has_rows) if has_outcome else None
+                outcome = read_event_outcome(server, parse_json(fields[b"data"]), has_rows) if has_outcome else None
                 yield Update(name, outcome, fields.get(b"id", b"").decode()), history_of(response)
                 fields = {}
                 line.extend(SILENCE_SECONDS)
