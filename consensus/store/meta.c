@@ -134,12 +134,36 @@ static void store_apply(struct store *store, const struct store_change *change)
     CHECK(false);
 }
 
+/* Every start flushes a small file for each table, and RocksDB merges only files whose keys overlap. Those of the history ascend,
+ * so its last rows are written again. */
+static void repeat_last_rows(struct store *store)
+{
+    for (enum core_table table = 0; table < CORE_TABLES; table++) {
+        if (!table_is_history(table)) continue;
+        rocksdb_iterator_t *rows =
+            rocksdb_create_iterator_cf(store->db, store->read_options, store->families[table]);
+        size_t key_len, len;
+
+        rocksdb_iter_seek_to_last(rows);
+        if (rocksdb_iter_valid(rows)) {
+            const char *key = rocksdb_iter_key(rows, &key_len),
+                       *value = rocksdb_iter_value(rows, &len);
+
+            rocksdb_writebatch_put_cf(store->write_batch, store->families[table], key, key_len,
+                                      value, len);
+        }
+        rocksdb_iter_destroy(rows);
+    }
+}
+
 enum status store_commit(struct store *store, struct store_batch *const *batches, size_t count)
 {
     if (!store->failed && !store_mark_write(store)) store->failed = true;
     if (store->failed) return ERR_IO;
 
     rocksdb_writebatch_clear(store->write_batch);
+    if (!store->has_committed) repeat_last_rows(store);
+    store->has_committed = true;
     for (size_t i = 0; i < count; i++) {
         struct store_change change;
         size_t offset = 0;

@@ -31,10 +31,12 @@ struct store {
     rocksdb_column_family_handle_t *handles[STORE_FAMILIES_MAX]; /* all of the above, owned */
     size_t handles_count;
     rocksdb_writebatch_t *write_batch; /* reused by every commit */
+    bool has_committed;                /* since it was opened */
     bool failed;                       /* a write failed: nothing more is written */
 
     /* No row is below this key, per table and namespace. So repeated delete_below become disjoint ranges, also across a restart.
-     * RocksDB reads nested ones slowly, and may then write a manifest that 7.8 refuses (db_delete_range). */
+     * RocksDB reads nested ones slowly. Where deleted ranges overlap or contain newer rows, a compaction by RocksDB 8 or later
+     * can also write a manifest that 7.8 refuses, and no option prevents that. */
     struct store_floor {
         bool is_known;
         size_t len;
