@@ -254,3 +254,15 @@ enum status record_read_all(struct rollup_identity *ret_identity,
     durable_close(before);
     return *ret_good == MAGIC_BYTES ? ERR_CORRUPT : OK;
 }
+
+size_t record_count_bytes(struct bytes file, size_t count)
+{
+    size_t at = MAGIC_BYTES;
+
+    for (; count > 0 && at < file.len; count--) {
+        struct reader header = reader_make(file.data + at, file.len - at);
+
+        at += RECORD_HEADER_BYTES + reader_u32(&header);
+    }
+    return at;
+}

@@ -29,4 +29,7 @@ enum status record_read_all(struct rollup_identity *ret_identity,
                             void (*take)(void *context, struct rollup_block *block),
                             void *context);
 
+/* Of a file that record_read_all has found good: the bytes up to the end of its first `count` records. */
+size_t record_count_bytes(struct bytes file, size_t count);
+
 #endif

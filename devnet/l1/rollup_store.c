@@ -12,15 +12,18 @@
 #include "common/file.h"
 #include "devnet/l1/rollup_record.h"
 
-/* Changes below this are never compacted: reading them back takes a fraction of a second. */
-#define COMPACT_BYTES_MIN (8u * 1024u * 1024u)
+/* Changes below this are not compacted. The second limit applies once most blocks of the file are no longer kept. */
+#define COMPACT_BYTES_MIN     (8u * 1024u * 1024u)
+#define COMPACT_OLD_BYTES_MIN (32u * 1024u)
+#define MANY_BLOCKS           ((size_t)2 * ROLLUP_BLOCKS_KEPT)
 
 struct rollup_store {
     char *directory;
     int lock; /* DATA/lock, held while open */
     int fd;
-    uint64_t begin_bytes; /* of the file when it was written or opened */
+    uint64_t begin_bytes; /* of the file when it was written; about that, after an open */
     uint64_t bytes;
+    size_t blocks; /* in the file, at least */
 };
 
 static void log_path(char *ret, size_t len, const struct rollup_store *store)
@@ -53,6 +56,7 @@ enum status rollup_store_begin(struct rollup_store *store,
     store->fd = fd;
     store->begin_bytes = buffer.len;
     store->bytes = buffer.len;
+    store->blocks = count;
     return OK;
 }
 
@@ -73,6 +77,7 @@ enum status rollup_store_append(struct rollup_store *store,
                               strerror(reason));
     }
     store->bytes += buffer.len;
+    store->blocks++;
     return OK;
 }
 
@@ -80,7 +85,9 @@ bool rollup_store_is_long(const struct rollup_store *store)
 {
     /* The last hundred blocks may be most of a new file: it must double before it is written again, so that
      * writing anew costs no more than appending did. */
-    return store->bytes > 2 * store->begin_bytes + COMPACT_BYTES_MIN;
+    return store->bytes >
+           2 * store->begin_bytes +
+               (store->blocks >= MANY_BLOCKS ? COMPACT_OLD_BYTES_MIN : COMPACT_BYTES_MIN);
 }
 
 static bool read_file(struct bytes *ret_file, int fd)
@@ -136,7 +143,9 @@ static enum status open_log(struct rollup_store *store,
         return error_line_set(error, ERR_IO, "%s: cannot be read", path);
     }
     enum status status = record_read_all(ret_identity, &good, file, take, context);
-    store->begin_bytes = good;
+    const struct bytes records = {file.data, status == OK ? good : 0};
+    store->begin_bytes = record_count_bytes(records, ROLLUP_BLOCKS_KEPT);
+    store->blocks = record_count_bytes(records, MANY_BLOCKS) < good ? MANY_BLOCKS : 0;
     store->bytes = good;
     free((uint8_t *)(uintptr_t)file.data);
     if (status != OK) return error_line_set(error, status, "%s: %s", path, status_text(status));
