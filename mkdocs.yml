@@ -47,6 +47,7 @@ nav:
       - docs/security.md
       - docs/performance.md
       - docs/performance-clients.md
+      - docs/performance-stores.md
       - docs/glossary.md
   - Bring an existing kernel:
       - docs/build/wrap.md

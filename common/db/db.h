@@ -23,7 +23,6 @@ struct db;
 enum db_log {
     DB_LOG_UNSYNCED, /* a commit survives the process, and after db_sync the machine */
     DB_LOG_SYNCED,
-    DB_LOG_NONE, /* a commit is in memory until a flush */
 };
 
 /* Keeps commits out of the files until their owner knows that they are right. Both numbers only rise. A commit waits in memory,
@@ -58,7 +57,9 @@ struct db_options {
 
 /* Does not touch the disk. Never NULL. */
 struct db *db_new(const struct db_options *options);
-void db_free(struct db *db); /* NULL is fine */
+
+/* Flushes a long log if it can, so that the next open need not replay it. NULL is fine. */
+void db_free(struct db *db);
 
 /* Opens the files for writing, also if they are open, and forgets earlier failures. Returns db_status; after a failure nothing is
  * open. */
@@ -70,7 +71,7 @@ enum status db_open_even_if_full(struct db *db, struct error_line *error);
 /* After a failed open: opens the files for reading, or else an empty database in memory. Reads of that fail if there are files. */
 void db_fall_back(struct db *db);
 
-/* After a failure: opens the files again if the disk has room, and writes what was held or not flushed. Loses no row if it fails.
+/* After a failure: opens the files again if the disk has room, and writes what was held. Loses no row if it fails.
  * False if it did not try. No other thread may use the database meanwhile. */
 bool db_retry(struct db *db);
 
@@ -151,11 +152,6 @@ bool db_seek(struct db *db, struct db_scan *scan, struct bytes key);
 /* These add to the batch. */
 void db_put(struct db *db, uint32_t family, struct bytes key, struct bytes value);
 void db_delete(struct db *db, uint32_t family, struct bytes key);
-
-/* Deletes the committed rows of the range, which is without `before`. Needs a database that holds no commits. Put no rows there
- * afterwards: where deleted ranges overlap or contain newer rows, a compaction by RocksDB 8 or later can write a manifest
- * that 7.8 refuses, and no option prevents that. For the same reason the deletion begins only at the first row. */
-void db_delete_range(struct db *db, uint32_t family, struct bytes from, struct bytes before);
 uint32_t db_batch_count(const struct db *db);
 size_t db_batch_bytes(const struct db *db);
 
@@ -167,13 +163,15 @@ size_t db_held_bytes(const struct db *db); /* 0 without a failure */
 void db_release(struct db *db);
 void db_discard(struct db *db);
 
-/* Any thread may call these two. A failure shows at the next commit. */
+/* Any thread may call these three, which wait for the disk. A failure shows at the next commit. */
 void db_sync(struct db *db);
+bool db_flush_all(struct db *db);
 void db_compact(struct db *db, uint32_t family, struct bytes from, struct bytes until);
 
 /* Writes a family's memory to files. db_poll notes a failure of what RocksDB does in the background. */
 void db_flush(struct db *db, uint32_t family, bool waits);
 bool db_is_flushing(const struct db *db);
+uint64_t db_unflushed_bytes(const struct db *db);
 void db_poll(struct db *db);
 
 /* A failure, unless the disk has room for all that is not flushed. */

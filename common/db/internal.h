@@ -55,7 +55,4 @@ void db_hold(struct db *db, rocksdb_writebatch_t *batch);
 void db_enqueue(struct db *db);
 void db_free_waiting(struct db *db);
 
-/* Copies the rows that are only in memory into `held`. */
-void db_hold_unflushed(struct db *db);
-
 #endif

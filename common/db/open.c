@@ -17,6 +17,12 @@
 /* For the files that an open writes. */
 #define ROOM_BYTES (1 << 20)
 
+/* A start reads every change in the manifest. A new one begins with the list of files, which each change goes through anyway. */
+#define MANIFEST_BYTES (32u << 10)
+
+/* A start replays so much of the log in less time than it needs for the rest. */
+#define REPLAYED_BYTES_MAX (64u << 10)
+
 /* The time that RocksDB appends to a value that expires. Only an open for writing knows about it. */
 #define TTL_SUFFIX_BYTES 4u
 
@@ -33,15 +39,13 @@ struct db *db_new(const struct db_options *options)
     db->waiting_end = &db->waiting;
     while (db->families_count < DB_FAMILIES_MAX && db->options.families[db->families_count] != NULL)
         db->families_count++;
-    CHECK(db->families_count == 1 ? options->log != DB_LOG_NONE
-                                  : options->ttl_seconds == 0 && !db->options.holds_commits);
+    CHECK(db->families_count == 1 || (options->ttl_seconds == 0 && !db->options.holds_commits));
     db->directory = options->directory == NULL ? NULL : strdup(options->directory);
     CHECK((options->directory == NULL) == (db->directory == NULL));
     db->reads = rocksdb_readoptions_create();
     db->writes = rocksdb_writeoptions_create();
     rocksdb_writeoptions_set_sync(db->writes, options->log == DB_LOG_SYNCED);
-    rocksdb_writeoptions_disable_WAL(db->writes,
-                                     options->log == DB_LOG_NONE || db->directory == NULL);
+    rocksdb_writeoptions_disable_WAL(db->writes, db->directory == NULL);
     db->batch = rocksdb_writebatch_create();
     return db;
 }
@@ -57,19 +61,6 @@ void db_close(struct db *db)
     if (db->memory != NULL) rocksdb_env_destroy(db->memory);
     db->handle = NULL;
     db->memory = NULL;
-}
-
-void db_free(struct db *db)
-{
-    if (db == NULL) return;
-    db_close(db);
-    db_free_waiting(db);
-    if (db->held != NULL) rocksdb_writebatch_wi_destroy(db->held);
-    rocksdb_writebatch_destroy(db->batch);
-    rocksdb_writeoptions_destroy(db->writes);
-    rocksdb_readoptions_destroy(db->reads);
-    free(db->directory);
-    free(db);
 }
 
 enum status db_destroy(const char *directory, struct error_line *error)
@@ -207,14 +198,14 @@ static int check_room(const char *directory, uint64_t more)
     return code == ENOSPC || code == EDQUOT || code == EFBIG ? code : 0;
 }
 
-static uint64_t unflushed_bytes(const struct db *db)
+uint64_t db_unflushed_bytes(const struct db *db)
 {
     return db->handle == NULL ? 0 : sum_of(db, "rocksdb.cur-size-all-mem-tables");
 }
 
 bool db_need_room(struct db *db)
 {
-    const uint64_t more = unflushed_bytes(db);
+    const uint64_t more = db_unflushed_bytes(db);
     const int code = check_room(db->directory, more);
     struct db_reason reason;
 
@@ -223,6 +214,23 @@ bool db_need_room(struct db *db)
                    (unsigned long long)(ROOM_BYTES + more) >> 20, strerror(code));
     db_fail(db, reason.text);
     return false;
+}
+
+void db_free(struct db *db)
+{
+    if (db == NULL) return;
+    if (db->handle != NULL && db->memory == NULL && db_failure(db) == NULL &&
+        db_unflushed_bytes(db) > REPLAYED_BYTES_MAX &&
+        check_room(db->directory, db_unflushed_bytes(db)) == 0)
+        (void)db_flush_all(db);
+    db_close(db);
+    db_free_waiting(db);
+    if (db->held != NULL) rocksdb_writebatch_wi_destroy(db->held);
+    rocksdb_writebatch_destroy(db->batch);
+    rocksdb_writeoptions_destroy(db->writes);
+    rocksdb_readoptions_destroy(db->reads);
+    free(db->directory);
+    free(db);
 }
 
 /* ---- opening --------------------------------------------------------------------------------- */
@@ -236,6 +244,8 @@ static rocksdb_options_t *make_options(const struct db *db, uint32_t family)
     rocksdb_options_set_create_missing_column_families(options, db->families_count > 1);
     rocksdb_options_set_info_log_level(options, INFO_LOG_LEVEL_HEADER);
     rocksdb_options_set_keep_log_file_num(options, 2);
+    rocksdb_options_set_max_manifest_file_size(options, MANIFEST_BYTES);
+    rocksdb_options_set_manifest_preallocation_size(options, MANIFEST_BYTES);
     if (db->memory != NULL) rocksdb_options_set_env(options, db->memory);
     if (db->options.tune != NULL) db->options.tune(db->options.context, options, tables, family);
     db_options_take_tables(options, tables);
@@ -330,12 +340,10 @@ static void write_held(struct db *db)
 
 bool db_retry(struct db *db)
 {
-    const bool has_log = db->options.log != DB_LOG_NONE;
-
+    /* An open flushes what the log has. */
     if (db_failure(db) == NULL || db->directory == NULL ||
-        check_room(db->directory, has_log ? 0 : unflushed_bytes(db) + db_held_bytes(db)) != 0)
+        check_room(db->directory, db_unflushed_bytes(db)) != 0)
         return false;
-    if (!has_log) db_hold_unflushed(db);
     if (db_open(db, &(struct error_line){0}) != OK) {
         db_fall_back(db);
         return true;

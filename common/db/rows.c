@@ -1,8 +1,5 @@
 #include "common/db/internal.h"
 
-/* RocksDB's kMemtableTier. */
-#define READ_ONLY_MEMORY  3
-
 #define STEPS_BEFORE_SEEK 2u
 
 static const char *chars(struct bytes bytes)
@@ -29,12 +26,8 @@ struct bytes db_get(struct db *db, uint32_t family, struct bytes key)
 
     db_release_value(db);
     if (db->held != NULL) {
-        value = db->held_value =
-            in == NULL
-                ? rocksdb_writebatch_wi_get_from_batch_and_db(db->held, db->handle, db->reads,
-                                                              chars(key), key.len, &len, &reason)
-                : rocksdb_writebatch_wi_get_from_batch_and_db_cf(
-                      db->held, db->handle, db->reads, in, chars(key), key.len, &len, &reason);
+        value = db->held_value = rocksdb_writebatch_wi_get_from_batch_and_db(
+            db->held, db->handle, db->reads, chars(key), key.len, &len, &reason);
     } else {
         db->value =
             in == NULL
@@ -57,7 +50,6 @@ static rocksdb_iterator_t *new_iterator(struct db *db,
 
 static void open_scan(struct db *db, struct db_scan *scan)
 {
-    rocksdb_column_family_handle_t *const in = db->families[scan->family];
     const struct bytes from = scan->from, before = scan->before;
 
     scan->reads = rocksdb_readoptions_create();
@@ -68,10 +60,7 @@ static void open_scan(struct db *db, struct db_scan *scan)
         rocksdb_readoptions_set_iterate_upper_bound(scan->reads, chars(before), before.len);
     scan->rows = new_iterator(db, scan->family, scan->reads);
     if (db->held != NULL)
-        scan->rows =
-            in == NULL
-                ? rocksdb_writebatch_wi_create_iterator_with_base(db->held, scan->rows)
-                : rocksdb_writebatch_wi_create_iterator_with_base_cf(db->held, scan->rows, in);
+        scan->rows = rocksdb_writebatch_wi_create_iterator_with_base(db->held, scan->rows);
 }
 
 static void begin_scan(struct db *db, struct db_scan *scan)
@@ -170,23 +159,6 @@ void db_delete(struct db *db, uint32_t family, struct bytes key)
         rocksdb_writebatch_delete_cf(db->batch, db->families[family], chars(key), key.len);
 }
 
-void db_delete_range(struct db *db, uint32_t family, struct bytes from, struct bytes before)
-{
-    CHECK(!db->options.holds_commits && db->families[family] != NULL);
-    struct db_scan scan = {.family = family, .from = from, .before = before, .skips_cache = true};
-    const bool has_row = db_next(db, &scan);
-    const struct bytes first = has_row ? scan.key : from;
-    char *reason = NULL;
-
-    /* Rows that cannot be read are deleted too. */
-    if (!has_row) rocksdb_iter_get_error(scan.rows, &reason);
-    if (has_row || reason != NULL)
-        rocksdb_writebatch_delete_range_cf(db->batch, db->families[family], chars(first), first.len,
-                                           chars(before), before.len);
-    rocksdb_free(reason);
-    db_end(db, &scan);
-}
-
 uint32_t db_batch_count(const struct db *db)
 {
     return (uint32_t)rocksdb_writebatch_count(db->batch);
@@ -253,21 +225,6 @@ bool db_commit(struct db *db)
     return db_failure(db) == NULL;
 }
 
-void db_hold_unflushed(struct db *db)
-{
-    for (uint32_t family = 0; family < db->families_count; family++) {
-        struct db_scan scan = {.reads = rocksdb_readoptions_create()};
-
-        rocksdb_readoptions_set_read_tier(scan.reads, READ_ONLY_MEMORY);
-        scan.rows = new_iterator(db, family, scan.reads);
-        for (rocksdb_iter_seek_to_first(scan.rows); read_row(db, &scan);
-             rocksdb_iter_next(scan.rows))
-            rocksdb_writebatch_wi_put_cf(held_of(db), db->families[family], chars(scan.key),
-                                         scan.key.len, chars(scan.value), scan.value.len);
-        db_end(db, &scan);
-    }
-}
-
 /* ---- files ----------------------------------------------------------------------------------- */
 
 void db_sync(struct db *db)
@@ -284,17 +241,33 @@ void db_compact(struct db *db, uint32_t family, struct bytes from, struct bytes 
                              until.len);
 }
 
-void db_flush(struct db *db, uint32_t family, bool waits)
+/* RocksDB's reason of a failure, or NULL. */
+static char *flush(struct db *db, uint32_t family, bool waits)
 {
+    rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     char *reason = NULL;
 
-    if (db_failure(db) != NULL) return;
-    rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(options, waits);
     if (db->families[family] == NULL)
         rocksdb_flush(db->handle, options, &reason);
     else
         rocksdb_flush_cf(db->handle, options, db->families[family], &reason);
     rocksdb_flushoptions_destroy(options);
-    db_note(db, reason);
+    return reason;
+}
+
+void db_flush(struct db *db, uint32_t family, bool waits)
+{
+    if (db_failure(db) == NULL) db_note(db, flush(db, family, waits));
+}
+
+bool db_flush_all(struct db *db)
+{
+    char *reason = NULL;
+
+    for (uint32_t family = 0; family < db->families_count && reason == NULL; family++)
+        reason = flush(db, family, true);
+    const bool is_flushed = reason == NULL;
+    rocksdb_free(reason);
+    return is_flushed;
 }

@@ -4,20 +4,11 @@
 
 #include "observer/archive/internal.h"
 
-#define BLOB_FILE      (256u * 1024u * 1024u)
-#define SUBDAGS_NAME   "subdags"
+#define BLOB_FILE    (256u * 1024u * 1024u)
+#define SUBDAGS_NAME "subdags"
 
-#define MEMTABLE_BYTES (64u * 1024u * 1024u)
-
-/* What was not written for so long is flushed. */
-#define FLUSH_MS 30000u
-
-/* The default of archive_options.slack_bytes. The least is two memtables, so that ordinary traffic never waits. */
-#define SLACK_SHARE     8u
-#define SLACK_BYTES_MIN (2u * MEMTABLE_BYTES)
-
-/* Between two attempts to open the files again. */
-#define RETRY_MS 5000u
+/* Of the first level and of a table, where keys mostly ascend. Each compaction of new tables rewrites that level. */
+#define LEVEL_BYTES (16u * 1024u * 1024u)
 
 /* Parents of a vertex are in so many pre-blocks before its own, and in that. */
 #define PREBLOCKS_LEARNT 20u
@@ -205,13 +196,22 @@ static void tune(void *context,
                  uint32_t family)
 {
     const struct archive *archive = context;
+    char *reason = NULL;
 
     (void)tables;
+    /* Each log would take a whole memtable of the disk at once. */
+    rocksdb_get_options_from_string(options, "allow_fallocate=false", options, &reason);
+    CHECK(reason == NULL);
     rocksdb_options_set_atomic_flush(options, 1);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_background_jobs(options, 2); /* one of them flushes */
     rocksdb_options_set_max_open_files(options, 256);
-    if (family == TRANSACTIONS) rocksdb_options_set_compaction_filter(options, archive->filter);
+    if (family == TRANSACTIONS) {
+        rocksdb_options_set_compaction_filter(options, archive->filter);
+        return;
+    }
+    rocksdb_options_set_max_bytes_for_level_base(options, LEVEL_BYTES);
+    rocksdb_options_set_target_file_size_base(options, LEVEL_BYTES);
     if (family != SUBDAGS) return;
     rocksdb_options_set_enable_blob_files(options, 1);
     rocksdb_options_set_min_blob_size(options, 0);
@@ -250,7 +250,7 @@ static enum status find_range(struct archive *archive, struct error_line *error)
     const bool has_row =
         archive->last == 0 || rows_bytes_up_to(archive, &archive->bytes_all, archive->last);
     if (first > 0) (void)rows_bytes_up_to(archive, &archive->bytes_before, first - 1);
-    archive->bytes_freed = archive->bytes_freeing = archive->bytes_before;
+    archive->bytes_freed = archive->bytes_before;
     if (archive_read_failed(archive)) return unreadable(archive, error);
     if (!has_row)
         return error_line_set(error, ERR_CORRUPT, "%s: pre-block %llu has no row",
@@ -295,7 +295,6 @@ static enum status open_database(struct archive **ret,
     archive->filter = rocksdb_compactionfilter_create(archive, no_destructor, is_gone, filter_name);
     archive->db = db_new(&(struct db_options){
         .directory = options->directory,
-        .log = DB_LOG_NONE,
         .families = {[SUBDAGS] = SUBDAGS_NAME, [TRANSACTIONS] = "transactions"},
         .name = "archive",
         .tune = tune,
@@ -358,57 +357,16 @@ enum status archive_open(struct archive **ret,
     return OK;
 }
 
-/* Sub-DAGs last: what they say is there has its rows, and rows without a sub-DAG are written again. One thread
- * flushes, in the order of the requests, so this holds without waiting too. None begins unless all have room. */
-static void flush(struct archive *archive, bool waits)
-{
-    static const enum family order[FAMILIES] = {TRANSACTIONS, BLOCKS, SUBDAGS};
-
-    if (!db_need_room(archive->db)) return;
-    for (uint32_t i = 0; i < FAMILIES; i++)
-        db_flush(archive->db, order[i], waits);
-    archive->is_dirty = false;
-}
-
-static void join_compactor(struct archive *archive)
-{
-    if (archive->has_compactor) CHECK(pthread_join(archive->compactor, NULL) == 0);
-    archive->has_compactor = false;
-    archive->bytes_freed = archive->bytes_freeing;
-}
-
-/* Digests of pre-blocks stay: they are few bytes, and say that there was one. */
-static void drop_before(struct archive *archive, uint64_t index)
-{
-    rows_drop(archive, SUBDAGS, 0, 0, index);
-    rows_drop(archive, BLOCKS, 'E', 0, index);
-    rows_drop(archive, BLOCKS, 'U', 0, index);
-    rows_drop(archive, BLOCKS, 'B', 0, index - 1);
-    if (rows_commit(archive)) archive->has_dropped = true;
-}
-
-/* False if it did not try. A retry keeps the rows that were only in memory, but not the deletions. */
-static bool retry(struct archive *archive)
-{
-    if (archive->has_compactor || !db_retry(archive->db)) return false;
-    if (archive_failure(archive) != NULL) return true;
-    archive->is_dirty = true;
-    if (archive->first > 1) drop_before(archive, archive->first);
-    return true;
-}
-
 bool archive_close(struct archive *archive)
 {
     if (archive == NULL) return true;
-    join_compactor(archive);
-    if (archive->is_dirty) (void)retry(archive);
-    if (archive_failure(archive) == NULL && (archive->is_dirty || db_is_flushing(archive->db)))
-        flush(archive, true);
+    upkeep_finish(archive);
     const bool is_written = archive_failure(archive) == NULL;
     db_free(archive->db);
     rocksdb_compactionfilter_destroy(archive->filter);
     edges_free(archive->edges);
     free(archive->parents);
+    free(archive->small_files);
     free(archive);
     return is_written;
 }
@@ -436,104 +394,4 @@ const char *archive_failure(const struct archive *archive)
 const char *archive_directory(const struct archive *archive)
 {
     return archive->options.directory;
-}
-
-/* ---- forgetting ------------------------------------------------------------------------------ */
-
-void archive_hold(struct archive *archive, uint64_t index)
-{
-    archive->held = index;
-}
-
-static bool is_too_much(struct archive *archive, uint64_t index, uint64_t now_ms)
-{
-    const struct archive_options *options = &archive->options;
-    struct archive_block block;
-
-    if (archive->held != 0 && index >= archive->held) return false;
-    if (options->bytes_max != 0 && archive_bytes(archive) > options->bytes_max) return true;
-    return options->age_ms_max != 0 && archive_block(archive, &block, index) &&
-           block.learnt_ms + options->age_ms_max < now_ms;
-}
-
-/* Files whose sub-DAGs are all gone are deleted when the few rows that name them are merged. RocksDB first flushes all
- * families together, if the range is in memory. */
-static void *compact(void *context)
-{
-    struct archive *archive = context;
-    const struct key from = rows_number_key(0, 0), to = rows_number_key(0, archive->first);
-
-    db_compact(archive->db, SUBDAGS, rows_view(&from), rows_view(&to));
-    atomic_store(&archive->is_compacted, true);
-    return NULL;
-}
-
-static void free_files(struct archive *archive)
-{
-    log_info("archive: pre-blocks before %llu are gone", (unsigned long long)archive->first);
-    atomic_store(&archive->is_compacted, false);
-    CHECK(pthread_create(&archive->compactor, NULL, compact, archive) == 0);
-    archive->has_compactor = true;
-    archive->bytes_freeing = archive->bytes_before;
-    archive->has_dropped = false;
-}
-
-static void drop_oldest(struct archive *archive, uint64_t now_ms)
-{
-    uint64_t first = archive->first;
-
-    while (first < archive->last && is_too_much(archive, first, now_ms)) {
-        if (!rows_bytes_up_to(archive, &archive->bytes_before, first)) break;
-        first++;
-    }
-    if (first == archive->first) return;
-    atomic_store(&archive->first, first);
-    drop_before(archive, first);
-}
-
-static uint64_t slack_bytes(const struct archive *archive)
-{
-    const struct archive_options *options = &archive->options;
-
-    return options->slack_bytes > 0 ? options->slack_bytes
-                                    : u64_max(options->bytes_max / SLACK_SHARE, SLACK_BYTES_MIN);
-}
-
-void archive_trim(struct archive *archive, uint64_t now_ms)
-{
-    if (archive_failure(archive) == NULL && archive->options.bytes_max > 0 &&
-        u64_minus(archive_bytes(archive), archive->options.bytes_max) >= slack_bytes(archive) / 8)
-        drop_oldest(archive, now_ms);
-}
-
-/* Of deleted sub-DAGs that files may still hold. */
-static uint64_t unfreed_bytes(const struct archive *archive)
-{
-    return archive->options.bytes_max > 0 ? archive->bytes_before - archive->bytes_freed : 0;
-}
-
-bool archive_is_crowded(const struct archive *archive)
-{
-    return unfreed_bytes(archive) >= slack_bytes(archive);
-}
-
-static bool is_flush_due(const struct archive *archive, uint64_t now_ms)
-{
-    return unfreed_bytes(archive) >= slack_bytes(archive) / 2 ||
-           (archive->is_dirty && now_ms >= archive->flushed_ms + FLUSH_MS);
-}
-
-void archive_tend(struct archive *archive, uint64_t now_ms)
-{
-    if (atomic_load(&archive->is_compacted)) join_compactor(archive);
-    db_poll(archive->db);
-    if (now_ms >= archive->retry_ms && retry(archive)) archive->retry_ms = now_ms + RETRY_MS;
-    /* A request for another flush would wait for the one that runs. */
-    if (archive_failure(archive) == NULL && is_flush_due(archive, now_ms) &&
-        !archive->has_compactor && !db_is_flushing(archive->db)) {
-        flush(archive, false);
-        if (archive->has_dropped && archive_failure(archive) == NULL) free_files(archive);
-        archive->flushed_ms = now_ms;
-    }
-    if (archive_failure(archive) == NULL) drop_oldest(archive, now_ms);
 }

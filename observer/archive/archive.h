@@ -1,7 +1,7 @@
 /* What an observer keeps: sub-DAGs as they came, and where each transaction is.
  *
- * A RocksDB of three families, flushed together and without a log of its own: after a crash the last minute is missing, as a
- * whole, and is read from the members again.
+ * A RocksDB of three families. What was added survives the process at once, and the machine after 30 s. After a crash of that,
+ * the last pre-blocks are missing, each as a whole, and are read from the members again.
  *
  *   blocks         B | index u64 BE           ->  when it was learnt, u64 ms | bytes of all up to it u64 | header 153
  *                  D | pre-block digest 32    ->  index u64
@@ -79,7 +79,7 @@ const char *archive_failure(const struct archive *archive);
 /* Keeps the pre-blocks from `index` on, even beyond the bounds. 0: none. */
 void archive_hold(struct archive *archive, uint64_t index);
 
-/* Once in a while: what is new begins to reach the disk, and the oldest go. Waits for no flush or compaction. */
+/* Once in a while: what is new begins to reach the disk, the oldest go, and small files are merged. Waits for no flush or compaction. */
 void archive_tend(struct archive *archive, uint64_t now_ms);
 
 /* After archive_add: the oldest go at once, if the archive is well above bytes_max. */
@@ -110,8 +110,14 @@ struct archive_block {
 };
 bool archive_block(struct archive *archive, struct archive_block *ret, uint64_t index);
 
-/* False when the sub-DAG is known to carry no certificate, which saves reading it. */
-bool archive_may_have_certificate(struct archive *archive, uint64_t index);
+/* Gives the headers from `first` on to `take` until that returns false, several times faster than archive_block.
+ * `may_be_certified` false: the sub-DAG is known to carry no certificate, which saves reading it. */
+void archive_headers(struct archive *archive,
+                     uint64_t first,
+                     bool (*take)(void *context,
+                                  const struct preblock *header,
+                                  bool may_be_certified),
+                     void *context);
 
 /* For each of its vertices the authors of its parents (a bit for each), the first `max`. */
 uint32_t archive_parents(struct archive *archive, uint64_t *ret, uint32_t max, uint64_t index);

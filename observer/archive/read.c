@@ -62,12 +62,34 @@ uint32_t archive_parents(struct archive *archive, uint64_t *ret, uint32_t max, u
     return count;
 }
 
-bool archive_may_have_certificate(struct archive *archive, uint64_t index)
+void archive_headers(struct archive *archive,
+                     uint64_t first,
+                     bool (*take)(void *context,
+                                  const struct preblock *header,
+                                  bool may_be_certified),
+                     void *context)
 {
-    const struct key key = rows_number_key('U', index);
-    const struct bytes value = rows_get(archive, BLOCKS, &key);
+    const struct key from = rows_number_key('B', first), to = rows_number_key('B', UINT64_MAX);
+    struct db_scan blocks = {.from = rows_view(&from), .before = rows_view(&to)}, hints = {0};
+    bool has_hints = true;
 
-    return value.len != 1 || value.data[0] != 1;
+    if (first == 0 || first < archive->first) return;
+    for (uint64_t index = first; db_next(archive->db, &blocks); index++) {
+        struct reader reader = reader_make(blocks.value.data, blocks.value.len);
+        const struct key hint = rows_number_key('U', index);
+        struct preblock header;
+
+        (void)reader_view(&reader, 2 * sizeof(uint64_t));
+        preblock_decode(&header, &reader);
+        if (!reader_done(&reader) || header.index != index) break;
+        has_hints = has_hints && db_seek(archive->db, &hints, rows_view(&hint));
+        const bool is_uncertified = has_hints && hints.key.len == hint.len &&
+                                    memcmp(hints.key.data, hint.bytes, hint.len) == 0 &&
+                                    hints.value.len == 1 && hints.value.data[0] == 1;
+        if (!take(context, &header, !is_uncertified)) break;
+    }
+    db_end(archive->db, &blocks);
+    db_end(archive->db, &hints);
 }
 
 uint64_t archive_by_digest(struct archive *archive, const struct digest *digest)
@@ -138,7 +160,6 @@ static void put_level(struct archive *archive,
     rows_put(archive, BLOCKS, &key, writer_view(&writer));
 }
 
-/* Row by row, because later levels use these keys again (db_delete_range). */
 static void undo_levels(struct archive *archive, enum archive_stage stage, uint64_t index)
 {
     const struct key from = rows_number_key(stage_kinds[stage], index),
@@ -165,13 +186,17 @@ void archive_note_head(struct archive *archive, const struct archive_head *head,
 
 uint64_t rows_last_noted(struct archive *archive, enum archive_stage stage)
 {
-    const struct key key = rows_number_key(stage_kinds[stage], UINT64_MAX);
-    struct db_scan scan = {.family = BLOCKS, .before = rows_view(&key), .is_descending = true};
+    const struct key from = rows_number_key(stage_kinds[stage], 0),
+                     to = rows_number_key(stage_kinds[stage], UINT64_MAX);
+    struct db_scan scan = {.family = BLOCKS,
+                           .from = rows_view(&from),
+                           .before = rows_view(&to),
+                           .is_descending = true};
     uint64_t number = 0;
 
     if (db_next(archive->db, &scan)) {
-        struct reader reader = reader_make(scan.key.data, scan.key.len);
-        if (reader_u8(&reader) == (uint8_t)stage_kinds[stage]) number = reader_u64_be(&reader);
+        struct reader reader = reader_make(scan.key.data + 1, scan.key.len - 1);
+        number = reader_u64_be(&reader);
     }
     db_end(archive->db, &scan);
     return number;
@@ -181,11 +206,12 @@ struct archive_level archive_level(struct archive *archive,
                                    enum archive_stage stage,
                                    uint64_t index)
 {
-    const struct key key = rows_number_key(stage_kinds[stage], index);
-    struct db_scan scan = {.family = BLOCKS, .from = rows_view(&key)};
+    const struct key from = rows_number_key(stage_kinds[stage], index),
+                     to = rows_number_key(stage_kinds[stage], UINT64_MAX);
+    struct db_scan scan = {.family = BLOCKS, .from = rows_view(&from), .before = rows_view(&to)};
     struct archive_level found = {0, 0};
 
-    if (db_next(archive->db, &scan) && scan.key.data[0] == (uint8_t)stage_kinds[stage]) {
+    if (db_next(archive->db, &scan)) {
         struct reader reader = reader_make(scan.value.data, scan.value.len);
         found.level = reader_u32(&reader);
         found.seen_ms = reader_u64(&reader);

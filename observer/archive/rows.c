@@ -39,16 +39,16 @@ void rows_put(struct archive *archive,
     db_put(archive->db, family, rows_view(key), value);
 }
 
-void rows_drop(struct archive *archive, enum family family, char kind, uint64_t begin, uint64_t end)
+void rows_drop(struct archive *archive, enum family family, char kind, uint64_t number)
 {
-    const struct key from = rows_number_key(kind, begin), to = rows_number_key(kind, end);
+    const struct key key = rows_number_key(kind, number);
 
-    db_delete_range(archive->db, family, rows_view(&from), rows_view(&to));
+    db_delete(archive->db, family, rows_view(&key));
 }
 
 bool rows_commit(struct archive *archive)
 {
-    archive->is_dirty = true;
+    archive->is_unsynced = archive->is_unflushed = true;
     return db_commit(archive->db);
 }
 

@@ -16,6 +16,31 @@
 
 #define NO_EPOCH                 UINT64_MAX
 
+struct chain {
+    struct archive *archive;
+    json_t *headers;
+    uint64_t until;
+    json_t *certificate;
+};
+
+static bool add_until_certified(void *context, const struct preblock *header, bool may_be_certified)
+{
+    struct chain *chain = context;
+    struct subdag subdag;
+
+    proof_json_add_header(chain->headers, header);
+    if (header->index >= chain->until && may_be_certified) {
+        struct buffer *bytes = archive_get(chain->archive, header->index);
+        if (bytes == NULL) return false;
+        if (subdag_open(&subdag, (struct bytes){bytes->data, bytes->len}) == OK) {
+            const struct bytes quorum = subdag.preblock_certificate;
+            if (quorum.len > 0) chain->certificate = json_hex(quorum.data, quorum.len);
+        }
+        buffer_unref(bytes);
+    }
+    return chain->certificate == NULL && json_array_size(chain->headers) < PROOF_HEADERS_MAX;
+}
+
 /* The header of pre-block `index` and those behind it, up to one from `until` on with a certificate; that, or
  * NULL. */
 static json_t *make_headers(struct archive *archive,
@@ -23,24 +48,10 @@ static json_t *make_headers(struct archive *archive,
                             uint64_t index,
                             uint64_t until)
 {
-    for (uint32_t i = 0; i < PROOF_HEADERS_MAX; i++) {
-        struct archive_block block;
-        struct subdag subdag;
-        json_t *certificate = NULL;
+    struct chain chain = {archive, headers, until, NULL};
 
-        if (!archive_block(archive, &block, index + i)) return NULL;
-        proof_json_add_header(headers, &block.header);
-        if (index + i < until || !archive_may_have_certificate(archive, index + i)) continue;
-        struct buffer *bytes = archive_get(archive, index + i);
-        if (bytes == NULL) return NULL;
-        if (subdag_open(&subdag, (struct bytes){bytes->data, bytes->len}) == OK) {
-            const struct bytes quorum = subdag.preblock_certificate;
-            if (quorum.len > 0) certificate = json_hex(quorum.data, quorum.len);
-        }
-        buffer_unref(bytes);
-        if (certificate != NULL) return certificate;
-    }
-    return NULL;
+    archive_headers(archive, index, add_until_certified, &chain);
+    return chain.certificate;
 }
 
 /* Sets the handovers from that of `epoch` on that precede pre-block `index`. Another namespace's is from before this chain
@@ -81,17 +92,23 @@ static uint64_t epoch_end(struct archive *archive, const struct lineage *lineage
     return end != NULL && end->last.index <= archive_last(archive) ? end->last.index : 0;
 }
 
+static bool add_link(void *context, const struct preblock *header, bool may_be_certified)
+{
+    const struct chain *chain = context;
+
+    (void)may_be_certified;
+    if (header->index <= chain->until) proof_json_add_header(chain->headers, header);
+    return header->index < chain->until;
+}
+
 /* One page of the headers after pre-block `after`, up to the handover that ended their epoch. */
 static json_t *make_link(struct archive *archive, const struct lineage *lineage, uint64_t after)
 {
     const uint64_t last = u64_min(epoch_end(archive, lineage, after + 1), after + LINK_HEADERS_MAX);
-    json_t *headers = json_array();
-    struct archive_block block;
+    struct chain chain = {archive, json_array(), last, NULL};
 
-    for (uint64_t index = after + 1; index <= last && archive_block(archive, &block, index);
-         index++)
-        proof_json_add_header(headers, &block.header);
-    return headers;
+    archive_headers(archive, after + 1, add_link, &chain);
+    return chain.headers;
 }
 
 /* NULL: another transaction is there, or nothing certified is behind it yet. */

@@ -43,7 +43,6 @@ static void tune(void *context,
     (void)tables;
     (void)family;
     rocksdb_options_set_max_log_file_size(options, MEMTABLE_BYTES);
-    rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
 }
 

@@ -79,10 +79,13 @@ uint32_t spent_log_find(struct digest *ret_hashes,
                         const struct call_key *key)
 {
     const struct key first = key_of(key, &(struct digest){0});
-    struct db_scan keys = {.from = VIEW_OF(first)};
+    uint8_t end[KEY_BYTES + 1];
+    struct db_scan keys = {.from = VIEW_OF(first), .before = {end, sizeof end}};
     uint32_t count = 0;
 
-    /* A seek among deleted keys would walk over all of them. */
+    /* Without an end, a seek among deleted keys would walk over all of them. */
+    memset(end, 0xff, sizeof end);
+    memcpy(end, first.bytes, PREFIX_BYTES);
     if (memcmp(first.bytes, log->pruned.bytes, PREFIX_BYTES) < 0) return 0;
     while (count < count_max && next_key(log, &keys, PREFIX_BYTES))
         memcpy(ret_hashes[count++].bytes, keys.key.data + PREFIX_BYTES, sizeof(struct digest));
@@ -199,7 +202,6 @@ static void tune(void *context,
     /* Nearly every call that is added is new, which a filter tells without a read. */
     rocksdb_block_based_options_set_filter_policy(tables,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
-    rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_target_file_size_base(options, 4 * MEMTABLE_BYTES);

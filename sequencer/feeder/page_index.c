@@ -13,12 +13,16 @@
 #define LAST_KEY      'B'
 #define KEY_BYTES_MAX 17u
 
+/* Small, because a start replays it, and because rows expire only when tables are merged. */
+#define MEMTABLE_BYTES ((size_t)2 << 20)
+
 /* After an attempt to open the files again that has failed. */
 #define RETRY_US 5000000u
 
 struct page_index {
     struct db *db; /* not synced: what is lost is seen again */
     uint64_t retry_us;
+    uint64_t first_list; /* none is before it. A search from there on passes no deleted ones */
 };
 
 void page_index_clear_read_error(struct page_index *index)
@@ -37,8 +41,9 @@ static void tune(void *context,
                  uint32_t family)
 {
     (void)context;
-    (void)options;
     (void)family;
+    rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
+    rocksdb_options_set_max_bytes_for_level_base(options, 4 * MEMTABLE_BYTES);
     rocksdb_block_based_options_set_filter_policy(tables, rocksdb_filterpolicy_create_bloom(10));
 }
 
@@ -169,6 +174,7 @@ bool page_index_add(struct page_index *index,
         if (page_index_find(index, &digests[i]) < preblock)
             put_number(index, page_key(key, &digests[i]), preblock);
     }
+    index->first_list = u64_min(index->first_list, preblock);
     *ret_before = count_list(index, list_key(key, preblock));
     db_put(index->db, DB_DEFAULT, list_key(key, preblock), writer_view(&writer));
     free(list);
@@ -222,10 +228,11 @@ bool page_list_is_whole(const struct page_list *list, struct preimages *pages)
 bool page_index_next(struct page_index *index, struct page_list *ret_list, uint64_t preblock)
 {
     uint8_t key[KEY_BYTES_MAX];
-    struct db_scan scan = {.from = list_key(key, preblock + 1)};
+    struct db_scan scan = {.from = list_key(key, u64_max(preblock + 1, index->first_list))};
     const bool found = db_next(index->db, &scan) && read_list(ret_list, scan.key, scan.value);
 
     db_end(index->db, &scan);
+    if (found && preblock < u64_max(index->first_list, 1)) index->first_list = ret_list->preblock;
     return found;
 }
 

@@ -342,7 +342,6 @@ static void tune(void *context,
     rocksdb_block_based_options_set_block_cache(tables, cache);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(tables, 1);
     rocksdb_options_set_max_log_file_size(options, MEMTABLE_BYTES);
-    rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
     /* Small files and levels, so that compaction soon frees what was pruned. */

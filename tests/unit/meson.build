@@ -172,6 +172,11 @@ test('db_format',
     include_directories: root, dependencies: [storage_world_dep, observer_archive_dep, sequencer_dep, cmocka]),
   suite: ['unit', 'quick', 'sanitize'], timeout: 120)
 
+store_age = executable('test_store_age', 'common/db/test_store_age.c', include_directories: root,
+  dependencies: [storage_world_dep, observer_archive_dep, sequencer_dep, rollup_node_dep, cmocka])
+test('store_age', store_age, args: '30', suite: ['unit', 'ci'], timeout: 300)
+test('store_age_year', store_age, args: '365', suite: ['unit', 'full'], timeout: 1800)
+
 test('db_gate',
   executable('test_db_gate', 'common/db/test_db_gate.c', include_directories: root,
     dependencies: [storage_world_dep, common_db_dep, cmocka]),

@@ -49,6 +49,15 @@ void rocksdb_options_set_env(rocksdb_options_t *options, rocksdb_env_t *environm
     options->is_in_memory = environment != NULL;
 }
 
+void rocksdb_get_options_from_string(const rocksdb_options_t *base_options,
+                                     const char *opts_str,
+                                     rocksdb_options_t *new_options,
+                                     char **errptr)
+{
+    (void)errptr;
+    CHECK(base_options == new_options && strcmp(opts_str, "allow_fallocate=false") == 0);
+}
+
 /* ---- of a read or a write -------------------------------------------------------------------- */
 
 rocksdb_readoptions_t *rocksdb_readoptions_create(void)

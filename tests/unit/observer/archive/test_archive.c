@@ -17,6 +17,7 @@
 #include "tests/unit/full_disk.h"
 
 #define TRANSACTIONS_MAX 64u
+#define DAY_MS           UINT64_C(86400000)
 
 static char directory[64];
 static struct archive_options options;
@@ -140,6 +141,33 @@ static void what_was_added_is_found_also_after_a_restart(void **state)
         archive_close(archive);
         open_archive();
     }
+}
+
+static bool take_header(void *context, const struct preblock *header, bool may_be_certified)
+{
+    uint64_t *next = context;
+
+    assert_int_equal(header->index, (*next)++);
+    assert_int_equal(may_be_certified, header->index % 2 == 0);
+    return header->index != 4;
+}
+
+static void headers_come_in_order_with_their_hints(void **state)
+{
+    uint64_t next = 3;
+
+    (void)state;
+    for (uint32_t number = 2; number <= WORLD_ITEMS; number++) {
+        const struct verify_item item = {.preblock = verify_world_item(number)->preblock,
+                                         .certified = number % 2 == 0};
+        assert_true(archive_add(archive, &item, subdag_of(number), 1));
+    }
+    archive_headers(archive, 1, take_header, &next);
+    assert_int_equal(next, 3);
+    archive_headers(archive, next, take_header, &next);
+    assert_int_equal(next, 5);
+    archive_headers(archive, next, take_header, &next);
+    assert_int_equal(next, WORLD_ITEMS + 1);
 }
 
 /* Sent twice, it is at two places, in their order. */
@@ -327,7 +355,8 @@ static void tend_on_a_stopped_disk(uint64_t now_ms)
         usleep(1000);
 }
 
-static void check_image(unsigned number)
+/* Returns its last pre-block. */
+static uint64_t check_image(unsigned number)
 {
     char path[80];
     struct error_line error;
@@ -335,10 +364,12 @@ static void check_image(unsigned number)
     (void)snprintf(path, sizeof path, "%s.%u", directory, number);
     if (archive_open(&archive, &(struct archive_options){.directory = path}, &error) != OK)
         fail_msg("%s", error.text);
-    for (uint32_t item = 1; item <= archive_last(archive); item++)
+    const uint64_t last = archive_last(archive);
+    for (uint32_t item = 1; item <= last; item++)
         check_item(item);
     archive_close(archive);
     unit_remove_tree(path);
+    return last;
 }
 
 static void a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks(void **state)
@@ -346,9 +377,10 @@ static void a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks(vo
     (void)state;
     add(1);
     add(2);
-    tend_on_a_stopped_disk(100000);
+    archive_tend(archive, 1);
+    tend_on_a_stopped_disk(DAY_MS);
     add(3);
-    archive_tend(archive, 200000);
+    archive_tend(archive, 2 * DAY_MS);
     check_item(3);
     takes_images = true;
     pthread_mutex_unlock(&disk);
@@ -356,7 +388,7 @@ static void a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks(vo
     takes_images = false;
     assert_true(images >= 3);
     for (unsigned i = 0; i < images; i++)
-        check_image(i);
+        assert_int_equal(check_image(i), 3);
     open_archive();
     assert_int_equal(archive_last(archive), 3);
 }
@@ -370,13 +402,86 @@ static void a_compaction_holds_nothing_up(void **state)
     options.bytes_max = 1;
     open_archive();
     archive_tend(archive, 1);
-    tend_on_a_stopped_disk(100000);
+    tend_on_a_stopped_disk(DAY_MS);
     add(3);
-    archive_tend(archive, 200000);
+    archive_tend(archive, 2 * DAY_MS);
     pthread_mutex_unlock(&disk);
     archive_close(archive);
     open_archive();
     assert_int_equal(archive_first(archive), 3);
+}
+
+static size_t count_files(const char *ending)
+{
+    char pattern[80];
+    glob_t files = {0};
+
+    (void)snprintf(pattern, sizeof pattern, "%s/*%s", directory, ending);
+    (void)glob(pattern, 0, NULL, &files);
+    const size_t count = files.gl_pathc;
+    globfree(&files);
+    return count;
+}
+
+static void what_was_added_is_synced_after_30_seconds_without_a_new_file(void **state)
+{
+    (void)state;
+    archive_tend(archive, 1);
+    add(1);
+    tend_on_a_stopped_disk(30001);
+    take_image();
+    pthread_mutex_unlock(&disk);
+    assert_int_equal(count_files(".blob"), 0);
+    archive_close(archive);
+    assert_int_equal(check_image(images - 1), 1);
+    open_archive();
+}
+
+/* ---- small files ----------------------------------------------------------------------------- */
+
+/* Far more records than one call copies. */
+#define SMALL_FILES  20u
+#define FILE_RECORDS 70u
+
+static void check_numbered(uint64_t first)
+{
+    assert_int_equal(archive_first(archive), first);
+    assert_int_equal(archive_last(archive), SMALL_FILES * FILE_RECORDS);
+    for (uint64_t index = first; index <= archive_last(archive); index++) {
+        struct buffer *buffer = archive_get(archive, index);
+
+        assert_non_null(buffer);
+        assert_memory_equal(buffer->data + 2, &index, sizeof index);
+        buffer_unref(buffer);
+    }
+}
+
+static void small_files_are_merged_while_the_oldest_go(void **state)
+{
+    uint8_t subdag[10] = {0x7a, 8}; /* one unknown field */
+    struct verify_item item = {0};
+
+    (void)state;
+    while (item.preblock.index < SMALL_FILES * FILE_RECORDS) {
+        item.preblock.index++;
+        memcpy(subdag + 2, &item.preblock.index, sizeof item.preblock.index);
+        assert_true(archive_add(archive, &item, (struct bytes){subdag, sizeof subdag}, 1));
+        if (item.preblock.index % FILE_RECORDS > 0) continue;
+        archive_close(archive);
+        open_archive();
+    }
+    archive_close(archive);
+    assert_int_equal(count_files(".blob"), SMALL_FILES);
+    options.bytes_max = 200 * sizeof subdag;
+    open_archive();
+    for (; count_files(".blob") > 1; usleep(1000))
+        archive_tend(archive, 1);
+    check_numbered(SMALL_FILES * FILE_RECORDS - 199);
+    archive_close(archive);
+    options.bytes_max = 0;
+    open_archive();
+    check_numbered(SMALL_FILES * FILE_RECORDS - 199);
+    assert_false(archive_is_damaged(archive));
 }
 
 /* ---- a full disk ----------------------------------------------------------------------------- */
@@ -398,18 +503,18 @@ static void check_range(uint32_t first, uint32_t last)
     assert_false(archive_read_failed(archive));
 }
 
-/* Each call is a minute later, so every flush and retry is due. */
+/* Each call is a day later, so every flush and retry is due. */
 static void tend_until(bool has_failure)
 {
     static uint64_t now_ms;
 
     do {
-        archive_tend(archive, now_ms += 60000);
+        archive_tend(archive, now_ms += DAY_MS);
         usleep(1000);
     } while ((archive_failure(archive) != NULL) != has_failure);
 }
 
-/* Pre-blocks 1 and 2 are on disk. That 1 has gone, pre-block 3 and a level are only in memory. */
+/* Pre-blocks 1 and 2 are in tables. That 1 has gone, pre-block 3 and a level are only in the log. */
 static void survive(void (*set_full)(bool))
 {
     add(1);
@@ -471,12 +576,12 @@ static void a_start_on_a_full_disk_serves_what_is_there(void **state)
     const enum status status = archive_open(&archive, &options, &error);
     unit_set_disk_full(false);
     assert_true(status == OK && !is_written);
-    assert_int_equal(archive_last(archive), 1);
-    check_item(1);
-    assert_false(can_add(2));
-    tend_until(false);
-    add(2);
+    assert_int_equal(archive_last(archive), 2);
     check_item(2);
+    assert_false(can_add(3));
+    tend_until(false);
+    add(3);
+    check_item(3);
 }
 
 int main(void)
@@ -485,11 +590,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ARCHIVE_TEST(what_was_added_is_found_also_after_a_restart),
         ARCHIVE_TEST(a_transaction_has_as_many_places_as_it_was_executed_times),
+        ARCHIVE_TEST(headers_come_in_order_with_their_hints),
         ARCHIVE_TEST(the_oldest_go_by_bytes_and_by_age),
         ARCHIVE_TEST(files_are_freed_by_their_size_without_waiting),
         ARCHIVE_TEST(a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks),
         ARCHIVE_TEST(a_lost_file_is_noticed_without_a_reader),
         ARCHIVE_TEST(a_compaction_holds_nothing_up),
+        ARCHIVE_TEST(what_was_added_is_synced_after_30_seconds_without_a_new_file),
+        ARCHIVE_TEST(small_files_are_merged_while_the_oldest_go),
         ARCHIVE_TEST(a_full_disk_loses_nothing),
         ARCHIVE_TEST(a_disk_that_fills_during_a_flush_loses_nothing),
         ARCHIVE_TEST(a_start_on_a_full_disk_serves_what_is_there),

@@ -250,7 +250,9 @@ static void test_a_torn_save_leaves_the_one_before(void **unused)
         release();
         save(&first);
         save(&second);
+        unit_set_disk_full(true); /* so that it flushes nothing, as in a crash */
         release();
+        unit_set_disk_full(false);
         assert_int_equal(glob(pattern, 0, NULL, &logs), 0);
         assert_int_equal(stat(logs.gl_pathv[0], &status), 0);
         assert_int_equal(truncate(logs.gl_pathv[0], status.st_size - lost), 0);
