@@ -15,7 +15,7 @@ ARGS ?=
 .PHONY: help help-all setup build test test-ci test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
-.PHONY: crowd bench-adoption bench-state bench-outcomes bench-epochs operations programs test-arm64
+.PHONY: crowd bench-adoption bench-rebuild bench-state bench-outcomes bench-epochs operations programs test-arm64
 
 MAIN_TARGETS := help-all programs build install docs clean demo run-evm run-dsn kill-dsn run-sequencer run-listener \
 	run-spammer run-operator test test-quick lint bench
@@ -172,6 +172,9 @@ bench-observer: build ## how fast an observer follows, serves history, and serve
 bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys, or accounts with ARGS=--payments
 	@ninja -C $(BUILD) tests/sequencer/many_accounts.wasm >/dev/null
 	@python3 scripts/bench/state.py $(ARGS)
+
+bench-rebuild: build ## time, CPU and memory of a sequencer that rebuilds 100,000 outcomes, or ARGS="--calls N"
+	@python3 scripts/bench/rebuild.py $(ARGS)
 
 bench-adoption: build ## time, CPU and memory of a sequencer that copies 100,000 and 1,000,000 keys of a wrapped rollup (ARGS)
 	@python3 scripts/bench/adoption.py --build $(BUILD) $(ARGS)

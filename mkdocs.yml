@@ -85,6 +85,7 @@ nav:
       - docs/operate/governance.md
       - docs/operate/sequencer.md
       - docs/operate/state-copy.md
+      - docs/operate/rebuild.md
       - docs/operate/observer.md
       - docs/operate/reveal.md
       - docs/operate/ipfs.md

@@ -308,6 +308,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,
         .outcome_bytes_max = settings->outcome_bytes,
+        .rebuilds_outcomes = settings->rebuild_outcomes,
         .on_alarm = keep_alarm,
         .context = program,
     };

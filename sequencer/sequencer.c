@@ -389,6 +389,7 @@ static void open_modules(struct sequencer *sequencer)
         .outcome_directory = options->outcome_directory,
         .calls_directory = options->calls_directory,
         .outcome_bytes_max = options->outcome_bytes_max,
+        .rebuilds = options->rebuilds_outcomes,
         .own_urls = options->own_urls,
         .on_early = on_early_preblock,
         .context = sequencer,

@@ -54,6 +54,7 @@ struct sequencer_options {
     const char *outcome_directory; /* NULL: outcomes are kept in memory */
     const char *calls_directory;   /* the same for spent calls */
     uint64_t outcome_bytes_max;
+    bool rebuilds_outcomes;
     struct wakeups_settings wakeups;
     uint32_t replays; /* as in struct cursor_history */
     uint32_t rewinds; /* those of them that `dsn rewind` has caused */

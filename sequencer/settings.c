@@ -111,6 +111,8 @@ static const struct config_field fields[] = {
      "size of the stored outcomes and their index, beyond which the oldest are deleted; at most "
      "64MiB without --data-dir",
      0},
+    {"rebuild_outcomes", CONFIG_BOOL, FIELD(rebuild_outcomes), "true", 0, 0, NULL,
+     "compute missing outcomes again from the start of the chain, while their readers wait", 0},
     {"block_time", CONFIG_DURATION, FIELD(block_time), "1s", 10000, 3600000000, NULL,
      "time between the levels of --mock-rollup", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,

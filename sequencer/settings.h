@@ -43,6 +43,7 @@ struct settings {
     struct wrap_flags wrapping;
     char *data_dir;
     uint64_t outcome_bytes;
+    bool rebuild_outcomes;
     uint64_t block_time;
     struct service_access_flags access;
     bool allow_any_host;

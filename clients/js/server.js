@@ -219,7 +219,7 @@ export class Server {
     }
   }
 
-  /** What `read` makes of the answer's JSON and history. */
+  /** What `read` makes of the answer's JSON and history. @param {AbortSignal} [signal] */
   call(path, read, ms, body, signal = undefined) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
     const attempt = (leftMs) => this.within(path, leftMs, async (deadline) => {

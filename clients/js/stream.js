@@ -156,7 +156,8 @@ export class Stream {
 /** [name, outcome, id, history] of each event. It ends only with an error.
  * @param {import("./server.js").Server} server @param {string} path @param {AbortSignal} signal @param {boolean} hasRows */
 async function* readEvents(server, path, signal, hasRows) {
-  const ask = (/** @type {string} */ part) => server.call(part, (said) => said, SILENCE_MS, undefined, signal);
+  const whole = (/** @type {unknown} */ said) => said;
+  const ask = (/** @type {string} */ part) => server.call(part, whole, SILENCE_MS, undefined, signal);
   try {
     for await (const [name, data, id, history] of server.events(path, SILENCE_MS, signal)) {
       const outcome = UPDATES.includes(name) ? readOutcome(data) : null;

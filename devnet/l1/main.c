@@ -33,9 +33,13 @@ struct settings {
     uint64_t slot_time;
     uint32_t slot_pages;
     bool slow_vm_fallback;
+    uint32_t history_mode;
     bool exit_on_missing_page;
     char *faults;
 };
+
+enum history_mode { HISTORY_FULL, HISTORY_ARCHIVE };
+static const char *const history_modes[] = {"full", "archive", NULL};
 
 #define AT(field) .offset = offsetof(struct settings, field)
 static const struct config_field fields[] = {
@@ -158,6 +162,12 @@ static const struct config_field fields[] = {
      .initial = "false",
      .help = "continue where Octez' fast engine fails (a broken upgrade, a division that "
              "overflows), like the Octez flag; without it the node exits"},
+    {.name = "history_mode",
+     .kind = CONFIG_CHOICE,
+     AT(history_mode),
+     .initial = "full",
+     .choices = history_modes,
+     .help = "full: keep the last 100 blocks; archive: keep all, in memory too"},
     {.name = "exit_on_missing_page",
      .kind = CONFIG_BOOL,
      AT(exit_on_missing_page),
@@ -226,6 +236,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
                  .slot_us = settings->slot_time,
                  .slot_pages = settings->slot_pages,
                  .slow_vm_fallback = settings->slow_vm_fallback,
+                 .is_archive = settings->history_mode == HISTORY_ARCHIVE,
                  .exit_on_missing_page = settings->exit_on_missing_page},
         .address = settings->http_listen,
         .any_host = settings->allow_any_host,

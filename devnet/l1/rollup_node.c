@@ -27,9 +27,9 @@ struct rollup_node {
     FILE *debug_log;
     bool logs_debug;
     struct kernel_log kernel_log;
-    struct rollup_block *blocks[ROLLUP_BLOCKS_KEPT];
+    struct rollup_block **blocks;
     size_t count;
-    bool slow_vm_fallback;
+    bool is_archive, slow_vm_fallback;
     bool exit_on_missing_page;
     bool in_level;
     bool may_inject;
@@ -105,10 +105,12 @@ static void debug(void *context, struct bytes text)
 
 static void blocks_push(struct rollup_node *node, struct rollup_block *block)
 {
-    if (node->count == ROLLUP_BLOCKS_KEPT) {
+    node->blocks = reallocarray(node->blocks, node->count + 1, sizeof(struct rollup_block *));
+    CHECK(node->blocks != NULL);
+    if (node->count == ROLLUP_BLOCKS_KEPT && !node->is_archive) {
         rollup_block_close(node->blocks[0]);
         node->count--;
-        memmove(node->blocks, node->blocks + 1, node->count * sizeof node->blocks[0]);
+        memmove(node->blocks, node->blocks + 1, node->count * sizeof(struct rollup_block *));
     }
     node->blocks[node->count++] = block;
 }
@@ -327,6 +329,7 @@ enum status rollup_node_open(struct rollup_node **ret_node,
     struct rollup_node *node = calloc(1, sizeof *node);
 
     CHECK(node != NULL);
+    node->is_archive = options->is_archive;
     if (options->faults != NULL) faults_set(&node->faults, options->faults);
     const struct batcher_options batcher = {options->batching_keys, options->injection_ttl,
                                             options->min_batch_elements};
@@ -353,6 +356,7 @@ void rollup_node_close(struct rollup_node *node)
     for (size_t i = 0; i < node->count; i++) {
         rollup_block_close(node->blocks[i]);
     }
+    free(node->blocks);
     rollup_store_close(node->store);
     if (node->debug_log != NULL) fclose(node->debug_log);
     free(node);
@@ -663,7 +667,8 @@ const struct rollup_block *rollup_node_block(const struct rollup_node *node, con
     char *end;
 
     if (strcmp(id, "head") == 0) return head;
-    if (strcmp(id, "cemented") == 0) return node->blocks[0]; /* the oldest that is kept */
+    if (strcmp(id, "cemented") == 0)
+        return node->blocks[u64_minus(node->count, ROLLUP_BLOCKS_KEPT)];
     if (strcmp(id, "finalized") == 0) {
         const struct rollup_block *block = rollup_node_level(node, node->finalized);
         return block != NULL ? block : node->blocks[0];

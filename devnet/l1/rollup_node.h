@@ -5,7 +5,7 @@
  *
  * A level is worked off in steps, so that a program can answer RPCs between the kernel's runs.
  * Blocks keep their state: `head`, `finalized` (two behind), a level or a hash name one of the last
- * hundred.
+ * hundred, or in an archive any.
  *
  * While the node waits for a page or is degraded, L1 goes on. The node then catches up, and injects nothing until it
  * has. L1 does wait for the kernel's CPU time, so that a slow machine does not fall behind without end.
@@ -50,6 +50,7 @@ struct rollup_node_options {
     uint64_t reveal_us;               /* that a page takes which the kernel asks for */
     uint64_t slot_us;                 /* that the first page of a slot takes more */
     bool slow_vm_fallback;            /* pvm.h */
+    bool is_archive;                  /* it keeps every block, in memory too */
     bool exit_on_missing_page;        /* as octez 25 does; else the level waits */
     const struct faults_spec *faults; /* from the beginning; NULL: none */
 };

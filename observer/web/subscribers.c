@@ -202,6 +202,13 @@ static bool misses_changes(const struct subscriber *subscriber,
            place_compare(subscriber->cursor.seen, before->relay.cursor.seen) > 0;
 }
 
+/* The sequencer is rebuilding what the feed passes, so a page decides. */
+static bool may_wait_for(const struct subscriber *subscriber, const struct relay_event *event)
+{
+    return event->kind == RELAY_GAP && event->complete_from == 0 &&
+           subscriber->cursor.final.preblock <= event->place.preblock;
+}
+
 static void give_events(struct subscriber *subscriber)
 {
     const struct feed *feed = subscriber->all->feed;
@@ -211,7 +218,8 @@ static void give_events(struct subscriber *subscriber)
         const struct feed_event *before = feed_get(feed, subscriber->fed);
         const struct feed_event *event = feed_get(feed, subscriber->fed + 1);
 
-        if (before == NULL || misses_changes(subscriber, before, event)) {
+        if (before == NULL || misses_changes(subscriber, before, event) ||
+            may_wait_for(subscriber, &event->relay)) {
             name_cursor(subscriber);
             fall_behind(subscriber);
             break;

@@ -28,6 +28,7 @@ void ahead_stop_machine(struct ahead *ahead, const char *reason)
     ahead->log_is_stale = true;
     finality_reset(&ahead->finality);
     replay_stop(&ahead->replay);
+    rebuild_reset(ahead->rebuild);
 }
 
 void ahead_keep_for_replay(struct ahead *ahead)
@@ -362,6 +363,7 @@ void ahead_take_head(struct ahead *ahead)
     finality_take_head(&ahead->finality);
     pace_stream(ahead);
     replay_take_head(&ahead->replay);
+    rebuild_take_head(ahead->rebuild);
     early_take_head(&ahead->early);
     if (ahead->shared.optimistic != NULL)
         read_log(ahead);

@@ -34,6 +34,7 @@ struct ahead_options {
     const char *outcome_directory;   /* NULL: outcomes are kept in memory */
     const char *calls_directory;     /* the same for spent calls */
     uint64_t outcome_bytes_max;
+    bool rebuilds; /* the outcomes that it lacks */
 
     /* The consensus' own members, whose pre-blocks are executed before their certificates. `on_early` sees each of those. */
     struct config_list own_urls;

@@ -80,6 +80,7 @@ static void accept_block(struct finality *finality, const struct marks_point *po
     if (point->index >= finality->trusted_index) finality->divergence[0] = '\0';
     marks_forget(optimistic_marks(finality->shared->optimistic), point->index);
     replay_aim(finality->replay, point, finality->block, finality->sample);
+    if (!finality->awaits_migration) rebuild_aim(finality->rebuild, point, finality->block);
     drop_block(finality);
 }
 
@@ -185,6 +186,7 @@ void finality_take_head(struct finality *finality)
         finality->block != NULL)
         return;
     if (verified->check >= MARKS_CHECK_SAMPLE && !finality->awaits_migration &&
+        !rebuild_needs_block(finality->rebuild) &&
         verified->index == finality->shared->rollup->state.finalized &&
         verified->items == optimistic_log_done(finality->shared->optimistic).items)
         return;
@@ -208,10 +210,14 @@ void finality_open(struct finality *ret,
                    const struct ahead_shared *shared,
                    const struct early *early,
                    struct replay *replay,
+                   struct rebuild *rebuild,
                    void (*on_diverged)(void *context, const char *reason))
 {
-    *ret = (struct finality){
-        .shared = shared, .early = early, .replay = replay, .on_diverged = on_diverged};
+    *ret = (struct finality){.shared = shared,
+                             .early = early,
+                             .replay = replay,
+                             .rebuild = rebuild,
+                             .on_diverged = on_diverged};
     ret->step = event_new(shared->options.base, -1, 0, on_step, ret);
     CHECK(ret->step != NULL);
 }

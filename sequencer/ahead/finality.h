@@ -4,12 +4,14 @@
 #define SEQUENCER_AHEAD_FINALITY_H
 
 #include "sequencer/ahead/early.h"
+#include "sequencer/ahead/rebuild.h"
 #include "sequencer/ahead/replay.h"
 
 struct finality {
     const struct ahead_shared *shared;
     const struct early *early;
     struct replay *replay;
+    struct rebuild *rebuild;
     void (*on_diverged)(void *context, const char *reason);
 
     struct event *step;
@@ -35,6 +37,7 @@ void finality_open(struct finality *ret,
                    const struct ahead_shared *shared,
                    const struct early *early,
                    struct replay *replay,
+                   struct rebuild *rebuild,
                    void (*on_diverged)(void *context, const char *reason));
 void finality_reset(struct finality *finality);
 void finality_close(struct finality *finality);

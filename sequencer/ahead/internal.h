@@ -63,6 +63,7 @@ struct ahead {
     struct recording recording;
     struct finality finality;
     struct replay replay;
+    struct rebuild *rebuild;
     struct migration_log migration;
     struct drops drops;
     void (*on_progress)(void *context);

@@ -82,7 +82,7 @@ static void note_interruption(struct replay *replay, const char *reason, bool is
                  optimistic_given(replay->machine) + 1);
     log_warn("outcomes: the replay is interrupted: %s; trying again at each L1 level; to abandon "
              "it and lose the gap's outcomes, stop the sequencer and delete the folder optimistic "
-             "in its data directory",
+             "in its data directory, and start it with --no-rebuild-outcomes",
              reason);
 }
 

@@ -527,7 +527,9 @@ static void open_parts(struct ahead *ahead)
     ahead->anchor = (struct anchor){.shared = shared, .on_foreign = on_foreign};
     ahead->replay = (struct replay){.shared = shared};
     early_open(&ahead->early, shared, is_steady);
-    finality_open(&ahead->finality, shared, &ahead->early, &ahead->replay, on_diverged);
+    ahead->rebuild = rebuild_open(shared);
+    finality_open(&ahead->finality, shared, &ahead->early, &ahead->replay, ahead->rebuild,
+                  on_diverged);
     recording_open(&ahead->recording, shared, &ahead->anchor, &ahead->replay);
 }
 
@@ -584,6 +586,7 @@ void ahead_close(struct ahead *ahead)
     rollup_copy_cancel(ahead->start.preview);
     ahead_stop_machine(ahead, "");
     replay_drop(&ahead->replay);
+    rebuild_close(ahead->rebuild);
     anchor_stop(&ahead->anchor);
     runner_close(ahead->shared.runner);
     runner_close(ahead->workers);

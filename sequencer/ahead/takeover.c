@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/governance.h"
+#include "common/format/upgrade_records.h"
 
 /* One of them may only start the compiler. */
 #define ATTEMPTS_MAX 5u
@@ -139,4 +140,22 @@ struct durable *takeover_replace(struct durable *state, const struct ahead_share
     }
     pvm_close(pvm);
     return replaced;
+}
+
+struct durable *takeover_originate(const struct durable *block, const struct ahead_shared *shared)
+{
+    struct pvm_options machine = {.slow_vm_fallback = true};
+    struct durable *state = NULL;
+    struct bytes wasm;
+
+    memcpy(machine.address, shared->rollup->address, sizeof machine.address);
+    CHECK(durable_value(&wasm, block, durable_path(OPTIMISTIC_KERNEL_PATH)));
+    struct pvm *pvm = pvm_new(&machine, shared->engine, pvm_originate(wasm));
+    pvm_begin(pvm, &(struct pvm_level){.level = 1}, NULL, 0);
+    if (pvm_finish(pvm) == PVM_LEVEL_DONE && takeover_is_done(pvm_durable(pvm), shared)) {
+        state = durable_snapshot(pvm_durable(pvm));
+        durable_delete(state, durable_path(L1_TIME_PATH)); /* no copy has it */
+    }
+    pvm_close(pvm);
+    return state;
 }

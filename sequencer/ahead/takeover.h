@@ -1,4 +1,4 @@
-/* The first state of a sequencer that has waited for its committee to replace another one.
+/* The first state of a chain, above all for a sequencer that has waited for its committee to replace another one.
  *
  * The replacement's own block can force items, and later ones run pre-blocks, so a copy of any of them would lack outcomes. The
  * sequencer copies the block before, and has the kernel make the replacement here, without the items. The machine then gets those
@@ -32,5 +32,9 @@ struct durable *takeover_replace(struct durable *state, const struct ahead_share
 
 /* True if the state is of our chain. */
 bool takeover_is_done(const struct durable *state, const struct ahead_shared *shared);
+
+/* The first state, which the packed kernel of this block makes in its first level. NULL if it is not packed, or is another
+ * network's. */
+struct durable *takeover_originate(const struct durable *block, const struct ahead_shared *shared);
 
 #endif

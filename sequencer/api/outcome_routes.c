@@ -20,7 +20,11 @@ static void fail_incomplete(struct http_request *request,
     http_fail(request, 503, "incomplete",
               "%sthis sequencer's history is incomplete before pre-block %" PRIu64 "; %s",
               has_run ? "the call ran, but " : "", outcome_header_complete_from(view->header),
-              view->header->has_gap ? "it is replaying that range" : "ask another one");
+              view->header->has_gap ||
+                      (view->is_rebuild_expected &&
+                       view->header->complete_from > outcome_header_unpruned(view->header))
+                  ? "it is replaying that range"
+                  : "ask another one");
 }
 
 static bool answer_outcome(void *owner, void *context, bool is_last)
@@ -194,10 +198,12 @@ static bool add_to_page(void *context, const struct outcome_row *row, enum outco
     return json_array_size(page->outcomes) < page->limit && page->rows < LIST_ROWS_MAX;
 }
 
-static void reply_list(const struct http_api *api,
+/* False: it waits. */
+static bool reply_list(const struct http_api *api,
                        struct http_request *request,
                        struct outcome_reader *reader,
-                       bool is_descending)
+                       bool is_descending,
+                       bool is_last)
 {
     const struct outcomes_view view = ahead_outcomes(api->ahead);
     struct page page = {.limit = LIST_DEFAULT, .view = &view, .has_rows = reader->filter.has_rows};
@@ -208,13 +214,20 @@ static void reply_list(const struct http_api *api,
 
     if (!request_number(&page.limit, request, "limit", 1, LIST_MAX) ||
         !request_number(&preblock, request, "preblock", 0, INT64_MAX))
-        return;
+        return true;
     if (preblock != UINT64_MAX) {
         after = place_before(preblock);
         until = place_last(preblock);
         cursor->seen =
             is_descending ? place_min(cursor->seen, until) : place_max(cursor->seen, after);
         cursor->final = cursor->seen;
+    }
+    if (!is_descending && outcomes_must_wait(reader, &view)) {
+        if (is_last)
+            http_fail(request, 503, "incomplete",
+                      "this sequencer is rebuilding the outcomes before pre-block %" PRIu64,
+                      outcomes_complete_from(reader, &view));
+        return is_last;
     }
     page.outcomes = json_array();
     reader->take = add_to_page;
@@ -230,6 +243,7 @@ static void reply_list(const struct http_api *api,
     json_object_set_new(answer, "cursor", json_string(text));
     json_object_set_new(answer, "more", json_boolean(has_more));
     http_reply_json(request, 200, answer);
+    return true;
 }
 
 static bool answer_outcomes(void *owner, void *context, bool is_last)
@@ -268,10 +282,8 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
     const enum request_progress progress =
         read_cursor(&reader.cursor, api, request, after, is_descending, is_last);
     if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
-    if (is_stream)
-        outcome_streams_add(api->streams, request, &reader, is_replayed);
-    else
-        reply_list(api, request, &reader, is_descending);
+    if (!is_stream) return reply_list(api, request, &reader, is_descending, is_last);
+    outcome_streams_add(api->streams, request, &reader, is_replayed);
     return true;
 }
 

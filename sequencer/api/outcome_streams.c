@@ -105,8 +105,10 @@ static void add_gap(struct stream *stream)
     const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
 
     stream->gap_told = outcomes_complete_from(&stream->reader, &view);
-    const struct relay_event event = {
+    struct relay_event event = {
         .kind = RELAY_GAP, .complete_from = stream->gap_told, .place = view.header->floor};
+    if (stream->is_feed && outcomes_must_wait(&stream->reader, &view))
+        event = (struct relay_event){.kind = RELAY_GAP, .place = place_last(stream->gap_told - 1)};
     add_event(stream, &event, json_pack("{s:I}", "complete_from", (json_int_t)stream->gap_told));
 }
 
@@ -129,23 +131,28 @@ static void add_head_if_new(struct stream *feed)
     feed->head_cursor = feed->reader.cursor;
 }
 
-/* True if there may be more. */
+/* True if there may be more. A feed serves many, so it tells of a gap where a stream waits for a rebuild. */
 static bool add_events(struct stream *stream)
 {
-    const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
+    struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
 
     if (stream->gap_told != outcomes_complete_from(&stream->reader, &view) &&
-        outcomes_has_gap(&stream->reader, &view))
+        (outcomes_has_gap(&stream->reader, &view) ||
+         (stream->is_feed && outcomes_must_wait(&stream->reader, &view))))
         add_gap(stream);
+    if (stream->is_feed) view.is_rebuild_expected = false;
     return outcomes_follow(&stream->reader, &view);
 }
 
-/* Of a reader that has no more. Its own `final` stops before the last forced items, if its filter leaves them out. */
+/* Of a reader that has no more. Its own `final` stops before the last forced items, if its filter leaves them out. One that waits
+ * for a rebuild covers nothing, so that neither the scout nor a feed moves it. */
 static struct outcome_cursor covered_by(const struct stream *stream)
 {
     const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
     struct outcome_cursor cursor = stream->reader.cursor;
 
+    if (!stream->is_feed && outcomes_must_wait(&stream->reader, &view))
+        return (struct outcome_cursor){0};
     if (view.is_settled && cursor.forcings == view.forcings)
         cursor.final =
             place_max(cursor.final, place_min(cursor.seen, outcome_header_final(view.header)));
@@ -168,10 +175,11 @@ static bool wake_concerned(void *context, const struct outcome_row *row, enum ou
 static void on_scouting(evutil_socket_t fd, short what, void *context)
 {
     struct outcome_streams *streams = context;
-    const struct outcomes_view view = ahead_outcomes(streams->ahead);
-    const bool has_gap = outcomes_has_gap(&streams->scout, &view) &&
-                         (streams->complete_from != view.header->complete_from ||
-                          streams->rows_from != view.header->rows_from);
+    struct outcomes_view view = ahead_outcomes(streams->ahead);
+    const bool has_gap =
+        (outcomes_has_gap(&streams->scout, &view) || outcomes_must_wait(&streams->scout, &view)) &&
+        (streams->complete_from != view.header->complete_from ||
+         streams->rows_from != view.header->rows_from);
 
     (void)fd;
     (void)what;
@@ -181,6 +189,7 @@ static void on_scouting(evutil_socket_t fd, short what, void *context)
         streams->rows_from = view.header->rows_from;
     }
     if (audience_figures(streams->audience).resting == 0) return;
+    view.is_rebuild_expected = false; /* those that rest do not wait for it */
     if (outcomes_follow(&streams->scout, &view)) event_add(streams->scouting, &(struct timeval){0});
     streams->passed = streams->scout.cursor;
 }
@@ -202,8 +211,9 @@ static void rest(struct stream *stream)
 
     if (audience_figures(streams->audience).resting == 0)
         streams->passed = streams->scout.cursor = outcomes_cursor_now(&view);
-    stream->is_restless =
-        (filter->count == 0 && !filter->has_kind) || !cursor_covers(&covered, &streams->passed);
+    stream->is_restless = (filter->count == 0 && !filter->has_kind) ||
+                          outcomes_must_wait(&stream->reader, &view) ||
+                          !cursor_covers(&covered, &streams->passed);
     if (stream->is_restless)
         LIST_INSERT_HEAD(&streams->restless, stream, link);
     else

@@ -92,6 +92,11 @@ bool outcome_header_is_final(const struct outcome_header *header, struct place p
     return place_compare(place, outcome_header_final(header)) <= 0;
 }
 
+uint64_t outcome_header_unpruned(const struct outcome_header *header)
+{
+    return place_preblock(header->floor) + 1;
+}
+
 uint64_t outcome_header_complete_from(const struct outcome_header *header)
 {
     return u64_max(header->complete_from, header->has_gap ? header->gap_until + 1 : 0);

@@ -25,7 +25,7 @@ struct outcome_header {
     struct digest identity; /* of the network and the rollup */
     uint64_t forcings;      /* of the bridge's log, as known to the newest run */
     uint64_t stale_until;   /* rows up to this pre-block may be from before the last forcing */
-    uint64_t complete_from; /* no outcome of this pre-block or a later one is lost for good */
+    uint64_t complete_from; /* only a rebuild can add the outcomes before this pre-block */
     uint64_t through;       /* runs have finished all pre-blocks up to here */
     uint64_t finalized;     /* L1 had the same results up to here; never beyond an open gap */
     struct place floor;     /* the rows up to here were pruned */
@@ -57,6 +57,9 @@ struct place outcome_header_final(const struct outcome_header *header);
 
 /* Also true within a verified range. */
 bool outcome_header_is_final(const struct outcome_header *header, struct place place);
+
+/* The first pre-block of which nothing was pruned. */
+uint64_t outcome_header_unpruned(const struct outcome_header *header);
 
 /* The pre-block from which no outcome is missing now. */
 uint64_t outcome_header_complete_from(const struct outcome_header *header);

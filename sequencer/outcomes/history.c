@@ -10,6 +10,9 @@
 /* Rows removed in one write. */
 #define REMOVALS_MAX 1024u
 
+/* Of the outcomes that one turn of the loop merges. */
+#define MERGED_BYTES_MAX 65536u
+
 struct outcomes {
     char *directory; /* NULL: in memory */
     uint64_t bytes_max;
@@ -22,6 +25,7 @@ struct outcomes {
     bool is_closed;
     bool is_failure_logged;
     bool is_replaying;
+    bool is_rebuild_expected;
     struct place gap_end;     /* the machine runs after this place, */
     uint64_t machine_through; /* and has come so far */
     bool is_settled;
@@ -331,7 +335,7 @@ void outcomes_end_replay(struct outcomes *outcomes, bool is_verified)
 
     CHECK(outcomes->is_replaying);
     if (!is_verified) {
-        log_warn("outcomes: those of pre-blocks %" PRIu64 " to %" PRIu64 " are missing for good",
+        log_warn("outcomes: those of pre-blocks %" PRIu64 " to %" PRIu64 " are missing",
                  header->finalized + 1, header->gap_until);
         header->complete_from = outcome_header_complete_from(header);
         remove_optimistic(outcomes, outcomes->gap_end);
@@ -537,6 +541,100 @@ void outcomes_settle(struct outcomes *outcomes, uint64_t index, const struct out
     (void)outcomes_flush(outcomes);
 }
 
+/* ---- a rebuild ------------------------------------------------------------------------------- */
+
+uint64_t outcomes_lacking(const struct outcomes *outcomes)
+{
+    const struct outcome_header *header = &outcomes->header;
+    const uint64_t from = u64_max(header->complete_from, header->rows_from);
+
+    return from > outcome_header_unpruned(header) ? from : 0;
+}
+
+void outcomes_expect_rebuild(struct outcomes *outcomes, bool is_expected)
+{
+    outcomes->is_rebuild_expected = is_expected;
+}
+
+struct merge {
+    struct outcomes *outcomes;
+    struct outcome_store *from;
+    struct place until; /* of the last row that is merged */
+    uint64_t bytes;
+};
+
+static bool merge_row(void *context, const struct outcome_row *rebuilt)
+{
+    struct merge *merge = context;
+    struct outcomes *outcomes = merge->outcomes;
+    struct outcome_row row = *rebuilt, old;
+
+    if (place_compare(row.place, merge->until) == 0) return true;
+    merge->bytes += OUTCOME_HEAD_BYTES + row.outcome.entries.len + row.changes.first.len +
+                    row.changes.further_bytes;
+    const bool has_old = outcome_store_get(&old, outcomes->store, row.place);
+    if (!outcome_store_is_readable(outcomes->store)) return false;
+    if (has_old) {
+        row.added = old.added;
+        row.revised = old.revised;
+        row.earlier = old.earlier;
+        row.is_silent &= old.is_silent;
+        outcome_store_remove(outcomes->store, &outcomes->header, &old);
+    }
+    outcome_store_put(outcomes->store, &outcomes->header, &row);
+    for (uint32_t number = 1; number < row.changes.parts; number++) {
+        const struct bytes part = outcome_store_get_part(merge->from, row.place, number);
+
+        if (part.data == NULL) return false;
+        outcome_store_put_part(outcomes->store, row.place, number, part);
+    }
+    merge->until = row.place;
+    return merge->bytes < MERGED_BYTES_MAX;
+}
+
+static bool prune_any_row(void *context, const struct outcome_row *row)
+{
+    (void)prune_row(context, row);
+    return ((struct outcomes *)context)->removals < REMOVALS_MAX;
+}
+
+enum status outcomes_merge(struct outcomes *outcomes, struct outcomes *rebuilt, struct place *until)
+{
+    struct outcome_header *header = &outcomes->header;
+    struct merge merge = {outcomes, rebuilt->store, *until, 0};
+
+    CHECK(!header->has_gap && !outcomes->is_replaying);
+    if (outcomes_failure(outcomes) != NULL) return ERR_IO;
+    bool is_done = outcome_store_scan(rebuilt->store, &(struct outcome_scan){.after = header->floor,
+                                                                             .until = *until,
+                                                                             .is_descending = true,
+                                                                             .visit = merge_row,
+                                                                             .context = &merge});
+    if (!outcome_store_is_readable(rebuilt->store) || !outcome_store_is_readable(outcomes->store)) {
+        commit(outcomes);
+        return ERR_IO;
+    }
+    *until = merge.until;
+    /* The rebuild had the same limit. What it has pruned cannot be completed, so it goes here too. */
+    is_done = is_done && outcome_store_scan(outcomes->store,
+                                            &(struct outcome_scan){.after = header->floor,
+                                                                   .until = rebuilt->header.floor,
+                                                                   .visit = prune_any_row,
+                                                                   .context = outcomes});
+    if (is_done) header->floor = place_max(header->floor, rebuilt->header.floor);
+
+    /* A reader that is past the end of a pre-block still needs the items that L1 forced after it. */
+    const uint64_t whole = is_done ? 0 : place_preblock(*until) + 2;
+    header->complete_from =
+        u64_max(u64_min(header->complete_from, whole), outcome_header_unpruned(header));
+    header->rows_from = u64_min(header->rows_from, whole);
+    commit(outcomes);
+    prune(outcomes);
+    return is_done ? OK : ERR_FULL;
+}
+
+/* ---- the disk, and readers ------------------------------------------------------------------- */
+
 bool outcomes_flush(struct outcomes *outcomes)
 {
     if (outcomes->store != NULL) commit(outcomes);
@@ -556,6 +654,7 @@ struct outcomes_view outcomes_view(const struct outcomes *outcomes)
                                   .header = &outcomes->header,
                                   .is_settled = outcomes->is_settled,
                                   .forcings = outcomes->settled_forcings,
+                                  .is_rebuild_expected = outcomes->is_rebuild_expected,
                                   .changed = outcomes->changed};
 }
 

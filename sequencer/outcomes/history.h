@@ -48,7 +48,7 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
 bool outcomes_is_closed(const struct outcomes *outcomes);
 void outcomes_probe(struct outcomes *outcomes);
 
-/* `is_verified`: the replay has passed the gap, with L1's results. Otherwise the gap's outcomes are missing for good. */
+/* `is_verified`: the replay has passed the gap, with L1's results. Otherwise only a rebuild can fill the gap. */
 void outcomes_end_replay(struct outcomes *outcomes, bool is_verified);
 
 /* The stored outcomes belong to an earlier rollup of the same name. The next start sets them aside. */
@@ -89,6 +89,19 @@ struct outcomes_final {
 /* A state after pre-block `index` is served, and has every known forcing. `final` NULL: nothing is verified yet. */
 void outcomes_settle(struct outcomes *outcomes, uint64_t index, const struct outcomes_final *final);
 
+/* The pre-block before which outcomes, or their changes, are missing for another cause than pruning; 0: none are. */
+uint64_t outcomes_lacking(const struct outcomes *outcomes);
+
+/* While this is set, readers wait for what is lacking instead of passing over it. */
+void outcomes_expect_rebuild(struct outcomes *outcomes, bool is_expected);
+
+/* Takes some of the lacking outcomes from a history that has all of them, verified. The newest come first, so the store is right
+ * after each call. `*until` begins as the last place that may be lacking, and must be final. A discard or a start ends the merge.
+ * OK: it is done. ERR_FULL: call again. ERR_IO: a store has failed, and the call may be repeated. */
+enum status outcomes_merge(struct outcomes *outcomes,
+                           struct outcomes *rebuilt,
+                           struct place *until);
+
 /* A state is saved only after both: the first on the loop, if it returns true, and then the second on any thread. */
 bool outcomes_flush(struct outcomes *outcomes);
 void outcomes_sync(struct outcomes *outcomes);
@@ -106,7 +119,8 @@ struct outcomes_view {
     const struct outcome_header *header;
     bool is_settled;   /* no row is from before the last forcing */
     uint64_t forcings; /* the header's, when that last held */
-    uint64_t changed;  /* rows that were replaced since the start */
+    bool is_rebuild_expected;
+    uint64_t changed; /* rows that were replaced since the start */
 };
 struct outcomes_view outcomes_view(const struct outcomes *outcomes);
 

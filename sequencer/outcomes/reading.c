@@ -56,10 +56,22 @@ uint64_t outcomes_complete_from(const struct outcome_reader *reader,
                    reader->filter.has_rows ? view->header->rows_from : 0);
 }
 
+bool outcomes_must_wait(const struct outcome_reader *reader, const struct outcomes_view *view)
+{
+    const struct outcome_cursor *cursor = &reader->cursor;
+    const uint64_t from = outcomes_complete_from(reader, view);
+
+    /* A migration or forced items can follow the end of the last incomplete pre-block. */
+    const bool needs_more = reader->filter.has_rows || cursor->forcings < view->forcings;
+    return view->is_rebuild_expected && from > outcome_header_unpruned(view->header) &&
+           cursor->final.preblock < from - !needs_more;
+}
+
 bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view)
 {
     const uint64_t last_incomplete = u64_minus(outcomes_complete_from(reader, view), 1);
 
+    if (outcomes_must_wait(reader, view)) return false;
     return place_compare(reader->cursor.final, view->header->floor) < 0 ||
            reader->cursor.final.preblock < last_incomplete;
 }
@@ -268,6 +280,7 @@ bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *
 
     /* A cursor of another sequencer can know a forcing earlier than this one. */
     if (!view->is_settled || cursor->forcings > view->forcings) return false;
+    if (outcomes_must_wait(reader, view)) return false;
     if (!follow_changes(&pass) ||
         !scan(&pass, (struct outcome_scan){.after = cursor->final,
                                            .until = outcome_header_final(view->header),

@@ -56,11 +56,14 @@ bool outcomes_list_back(struct outcome_reader *reader,
                         struct place after);
 bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *view);
 
-/* The pre-block from which no outcome is lost for good, or lacks changes that the reader wants. */
+/* The pre-block from which no outcome is missing, or lacks changes that the reader wants. */
 uint64_t outcomes_complete_from(const struct outcome_reader *reader,
                                 const struct outcomes_view *view);
 
-/* True if outcomes after the cursor may be missing. */
+/* True if a rebuild may add outcomes after the cursor. A stream then stands still, and a list must not begin. */
+bool outcomes_must_wait(const struct outcome_reader *reader, const struct outcomes_view *view);
+
+/* True if outcomes after the cursor may be missing, and nothing will add them. */
 bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view);
 
 #endif

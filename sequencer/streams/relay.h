@@ -11,7 +11,7 @@
  * which has what the observer needs to give it to the right users:
  *
  *   head   replays u32 | the chain's id | the rollup's address; this is the history that cursors are named after
- *   gap    complete_from u64 | the place up to which outcomes are pruned
+ *   gap    complete_from u64 | the place up to which outcomes are pruned; or 0 | the place up to which they are being rebuilt
  *   other  the outcome's place | its tags (interest_tags_of_row) */
 #ifndef SEQUENCER_STREAMS_RELAY_H
 #define SEQUENCER_STREAMS_RELAY_H

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """examples/indexer behind an observer. It starts late, is killed, follows an upgrade with a migration, loses its
-sequencer, and ends equal to L1."""
+sequencer, and ends equal to L1. The new sequencer rebuilds the same outcomes from the observer's pre-blocks."""
 
 import argparse
 import contextlib
@@ -53,20 +53,23 @@ class World:
         self.start_sequencer()
         self.user = User(cluster.sequencer_port, cluster.rollup_port)
         observer = Observer(cluster, "observer").start("--sequencer-url", f"http://127.0.0.1:{self.user.port}")
+        self.export_url = f"http://127.0.0.1:{observer.port + 1}"
         self.url = f"http://127.0.0.1:{observer.port}"
         self.rollup = dsn.Rollup(self.url, rollup_node_url=self.node)
 
     def start_rollup_node(self) -> None:
         cluster = self.cluster
         cluster.spawn(cluster.rollup_command(self.directory / "packed.wasm", self.directory / "rollup",
-                                             cluster.rollup_port, "--block-time", "100ms"), "rollup")
+                                             cluster.rollup_port, "--block-time", "100ms", "--history-mode", "archive"),
+                      "rollup")
 
-    def start_sequencer(self) -> None:
+    def start_sequencer(self, *flags: object) -> None:
         self.data.mkdir(exist_ok=True)
         if not (self.data / "kernels").is_symlink():
             (self.directory / "rollup/kernels").mkdir(parents=True, exist_ok=True)
             (self.data / "kernels").symlink_to(self.directory / "rollup/kernels")  # compile each kernel once
-        command = self.cluster.sequencer_command(self.cluster.sequencer_port, self.node, "--data-dir", self.data)
+        command = self.cluster.sequencer_command(self.cluster.sequencer_port, self.node, "--data-dir", self.data,
+                                                 *flags)
         self.sequencer = self.cluster.spawn(command, "sequencer")
 
     def restart_indexer(self) -> None:
@@ -103,6 +106,16 @@ class World:
         found: list[Json] = json.loads(answer_of(f"{self.url}/v1/outcomes?{query}"))["outcomes"]
         return found
 
+    def history(self, until_preblock: int) -> list[tuple[str, list[int], str]]:
+        """The text of each outcome with its rows, and its cursor. A cursor's zeros depend on the digests in memory."""
+        found, cursor = [], "0"
+        while True:
+            page = self.user.get(f"/v1/outcomes?rows=true&limit=1&after={cursor}")
+            if not page["outcomes"] or page["outcomes"][0]["preblock"] > until_preblock:
+                return found
+            cursor = page["cursor"]
+            found.append((json.dumps(page["outcomes"]), [int(number) for number in cursor.split(".")], cursor))
+
 
 def starts_late(world: World) -> None:
     user = world.user
@@ -131,14 +144,18 @@ def is_killed(world: World) -> None:
     step("it is killed, while L1 forces calls")
 
 
-def upgrade(world: World) -> None:
+def install(world: World, kernel: pathlib.Path, *flags: object) -> None:
     quorum = Quorum(world.cluster, world.node)
-    named = quorum.choose_kernel(world.next_kernel)
+    named = quorum.choose_kernel(kernel, *flags)
     answer_of(world.node + "/admin/skip_timelock", b"")
-    quorum.upgrade("post", "--kernel", world.next_kernel, *quorum.file)
+    quorum.upgrade("post", "--kernel", kernel, *quorum.file)
     world.cluster.run_until(lambda done: done.returncode == 0, world.cluster.tool("dsn"), "upgrade", "status",
                             "--rollup-node-url", world.node)
     world.cluster.change(*named, submitting=("--rollup-node-url", world.node))
+
+
+def upgrade(world: World) -> None:
+    install(world, world.next_kernel)
     until(lambda: world.outcomes("kind=timer"), 120, world.sequencer.tail)
     world.expect_equal(world.pay(2), scans=1)
     check(not world.outcomes("kind=end_block") and world.outcomes("kind=end_block&rows=true"), "silent ends")
@@ -157,16 +174,30 @@ def upgrade(world: World) -> None:
 
 
 def loses_the_sequencer(world: World) -> None:
+    """With a second upgrade, the rollup no longer has either of the kernels before it."""
     assert world.indexer
     world.indexer.kill()
-    world.user.outcome(world.pay(3)["id"], "final")
+    again = world.directory / "again.wasm"
+    again.write_bytes(world.next_kernel.read_bytes() + b"\0\2\0\1")
+    install(world, again, "--number", 2)
+    last = world.user.outcome(world.pay(3)["id"], "final")["preblock"]
+    first = world.history(last)
     world.sequencer.kill()
     shutil.rmtree(world.data)
     world.restart_indexer()
-    world.start_sequencer()
+    world.start_sequencer("--export-url", world.export_url)
     world.user.wait_for_state()
-    world.expect_equal(world.pay(2), scans=2)
-    step("it loses its sequencer")
+    world.expect_equal(world.pay(2), scans=1)
+    step("it loses its sequencer, and waits for the new one's rebuild")
+
+    rebuilt = world.history(last)
+    check(len({json.loads(text)[0]["kind"] for text, _, _ in first}) == 6, "the history lacks a kind of outcome")
+    for new, old in zip(rebuilt, first, strict=True):
+        check(new[:2] == old[:2], f"expected {old}, got {new}")
+    page = world.user.get(f"/v1/outcomes?rows=true&limit=1&after={first[3][2]}")
+    check(json.dumps(page["outcomes"]) == first[4][0] and page["complete_from"] == 1, f"after an old cursor: {page}")
+    check(not (world.data / "outcomes.rebuilt/CURRENT").exists(), "the rebuild's folder stays")
+    step("the rebuilt outcomes and their cursors are the first ones")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:

@@ -73,3 +73,5 @@ kernel_indexed = custom_target(output: 'kernel_indexed.wasm', depends: libsodium
 test('sequencer_indexer', find_program('indexer.py'), args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes, kernel_indexed],
   suite: ['cluster', 'ci'], timeout: 600)
+test('sequencer_rebuild', find_program('rebuild.py'), args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'full', timeout: 900)

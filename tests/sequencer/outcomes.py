@@ -199,12 +199,19 @@ def copied(world: StateWorld, user: User, payment: bytes, last: Json) -> None:
     world.stop_sequencer()
     shutil.rmtree(world.store)
     shutil.rmtree(world.store.parent / "outcomes")
-    world.start_sequencer()
+    world.start_sequencer("--no-rebuild-outcomes")
     expect(user.wait_for_state(), complete_from=last["preblock"] + 1)
     same_state(world, user, "after a copy")
     expect(user.submit(payment), status="duplicate", reason="the balance is too low")
     check(Stream(user.port, "?after=0").take(1) == [("gap", {"complete_from": last["preblock"] + 1})], "the gap")
     expect(user.submit(user.payment(CAROL, 1, BOB)), status="applied")
+
+    step("by default it rebuilds them, and a stream waits for that")
+    world.start_sequencer()
+    user.wait_for_state()
+    events = summary(Stream(user.port, "?after=0&kind=deposit").take(1))
+    check(events == [("final", "item-1", "applied")], f"the stream has {events}")
+    expect(user.submit(payment), status="failed", finality="final")
 
 
 def without_outcomes(world: Sequencer) -> None:

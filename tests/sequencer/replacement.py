@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import struct
 import subprocess
 import sys
@@ -37,7 +38,8 @@ class World:
                      cluster.committee, "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", TIMEOUT_LEVELS,
                      "--governance", GOVERNANCE, "--output", cluster.directory / "packed.wasm")
         self.old.spawn(self.old.rollup_command(directory / "old/packed.wasm", directory / "rollup", self.port,
-                                               "--block-time", "200ms", "--bridge-version", 3), "rollup")
+                                               "--block-time", "200ms", "--bridge-version", 3,
+                                               "--history-mode", "archive"), "rollup")
         for cluster in clusters:
             cluster.start_all("--init", "--bridge-node-url", self.node)
 
@@ -106,6 +108,18 @@ def first_dropped(url: str) -> str:
                           capture_output=True, text=True, check=True).stdout.strip()
 
 
+def rebuilds(world: World, new: User) -> None:
+    first = new.get("/v1/outcomes?rows=true")["outcomes"]
+    world.sequencers[world.new].kill()
+    for name in "optimistic", "outcomes", "calls":
+        shutil.rmtree(world.new.directory / "state" / name)
+    world.start_sequencer(world.new)
+    until(lambda: new.ask("/v1/outcomes")[0] == 200, 120, world.sequencers[world.new].tail)
+    rebuilt = new.get("/v1/outcomes?rows=true")["outcomes"]
+    check(len(first) > 2 and rebuilt[:len(first)] == [{**each, "finality": "final"} for each in first], f"{rebuilt}")
+    step("a sequencer that starts late rebuilds them from the replacement on")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     world = World(args, directory, clusters)
     old_url = world.start_sequencer(world.old, "--wakeup-interval", "0us")
@@ -149,6 +163,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     check(new.balance(BOB, final["preblock"], "&final=true") == 38 * TEZ, "a call is lost, or ran twice")
     check(new.get("/v1/rollup")["final_check"] == "digest" and new.metric("divergences_total") == 0, "the results")
     step("the new sequencer has L1's results, for calls and timers")
+    rebuilds(world, new)
 
     status = old.get("/status")
     check(status["applied_index"] == last >= status["finalized_index"], f"{status}")

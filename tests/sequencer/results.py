@@ -33,8 +33,8 @@ class World(StateWorld):
                   self.new_file("pages", ""), kernel=kernel)
         self.new_rollup(*rollup_flags)
 
-    def restart(self):
-        self.start_sequencer()
+    def restart(self, *flags):
+        self.start_sequencer(*flags)
         return User(self.api, self.api + 1)
 
     def set_disk_full(self, is_full):
@@ -188,7 +188,7 @@ def abandoned_replay(world, payments):
     check(user.ask(lost)[0] == 503, f"during the wait: {user.ask(lost)}")
     world.stop_sequencer()
     shutil.rmtree(world.store)
-    user = world.restart()
+    user = world.restart("--no-rebuild-outcomes")
     expect_history(user, [*payments[:-2], later, last := pay(user)])
     check(user.ask(lost)[0] == 404, f"after the wait: {user.ask(lost)}")
     check(user.get("/v1/rollup")["complete_from"] > payments[-1][1]["preblock"], "the loss is announced")

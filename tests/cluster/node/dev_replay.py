@@ -79,7 +79,9 @@ def funds_once(author: Author) -> None:
     for name in "optimistic", "outcomes", "calls":
         shutil.rmtree(own / name, ignore_errors=True)
     author.launch("--funded").ready()
-    check(author.rollup("complete_from") > 1, "the first outcomes are missing")
+    until(lambda: author.rollup("complete_from") == 1, 60, "the sequencer has the first outcomes again")
+    logs = author.directory.rglob("sequencer.log")
+    check(any("outcomes: rebuilding" in log.read_text() for log in logs), "the first outcomes were not missing")
     check(author.on_l1("/log") == items and author.run("dsn table balance") == balances, author.log())
     step("--funded makes no second deposit when the sequencer lacks the first ones")
 

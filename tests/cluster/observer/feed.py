@@ -144,9 +144,15 @@ def gaps(relay: Relay, behind: list[Stream]) -> None:
         expect(stream, "final", 9, cursor(9, 9, 1))
     step("the feed's gap reaches those before it, once")
 
+    past = Stream(relay.observer.port, "", cursor(12, 12, 1))
+    relay.send(f"{0:016x}{place(11)}", "gap", relay.now, '{"n":12}')
+    relay.send(place(13), "final", cursor(13, 13, 1), '{"n":13}')
+    expect(past, "final", 13, cursor(13, 13, 1))
+    step("those before outcomes that are being rebuilt get nothing more from the feed")
+
     relay.history = "00000001" + HISTORY[8:]
     relay.lines.put(None)
-    for stream in *behind, late, beyond:
+    for stream in *behind, late, beyond, past:
         expect_end(stream, "a stream ends when the history changes")
     relay.lines, relay.now = queue.Queue(), cursor(0, 0)
 

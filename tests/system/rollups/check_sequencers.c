@@ -1,5 +1,5 @@
 /* At rest, each sequencer is ready and serves L1's state. Its outcomes are final, name each ordered transaction once and in
- * its place, and add up to L1's balances. A stream has delivered the same. */
+ * its place, and add up to L1's balances. A stream has delivered the same, whichever sequencers have lost their folders. */
 #include <stdlib.h>
 
 #include "tests/system/rollups/checks.h"
@@ -86,7 +86,7 @@ static json_t *list_outcomes(uint64_t *ret_from, const struct server *sequencer)
     const char *after = "";
 
     for (bool has_more = true; has_more;) {
-        json_t *page = insist(sequencer, text("/v1/outcomes?limit=1000%s", after));
+        json_t *page = insist(sequencer, text("/v1/outcomes?rows=true&limit=1000%s", after));
 
         CHECK(json_array_extend(all, json_object_get(page, "outcomes")) == 0);
         *ret_from = field_number(page, "complete_from");
@@ -156,7 +156,8 @@ static void compare_with_record(const char *source,
 static void compare_descending(const struct server *sequencer, const json_t *outcomes)
 {
     const size_t count = json_array_size(outcomes);
-    json_t *page = insist(sequencer, text("/v1/outcomes?order=desc&limit=%u", NEWEST_COUNT));
+    json_t *page =
+        insist(sequencer, text("/v1/outcomes?rows=true&order=desc&limit=%u", NEWEST_COUNT));
 
     for (size_t i = 0; i < u64_min(count, NEWEST_COUNT); i++)
         if (!json_equal(json_array_get(json_object_get(page, "outcomes"), i),
@@ -210,6 +211,69 @@ static void compare_balances(const struct server *sequencer, const json_t *outco
     json_decref(balances);
 }
 
+/* The last change of each row gives L1's balance. */
+static void compare_rows(const struct server *sequencer, const json_t *outcomes)
+{
+    json_t *mirror = json_object();
+    size_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(outcomes); i++) {
+        const json_t *rows = json_object_get(json_array_get(outcomes, i), "rows");
+
+        for (size_t at = 0; at < json_array_size(rows); at++)
+            json_object_set(mirror,
+                            field_text(json_object_get(json_array_get(rows, at), "key"), "account"),
+                            json_object_get(json_array_get(rows, at), "value"));
+    }
+    for (struct balance_row row = {0}; ledger_next_balance(&row, sequencer->rollup); count++) {
+        struct dsn_address address;
+
+        memcpy(address.bytes, row.address, sizeof address.bytes);
+        const json_t *value = json_object_get(mirror, address_text(&address));
+        if (value == NULL || field_number(value, "balance") != row.mutez)
+            sim_fail("funds: the changed rows of %s do not give %s L1's %" PRIu64 " mutez",
+                     sim_host_name(sequencer->host), address_text(&address), row.mutez);
+    }
+    if (count != json_object_size(mirror))
+        sim_fail("funds: %s has changed rows that L1 lacks", sim_host_name(sequencer->host));
+    json_decref(mirror);
+}
+
+static void expect_complete(const char *source, const struct payments *rollup, uint64_t from)
+{
+    if (from <= 1 || rollup_settings.outcome_bytes > 0) return;
+    /* The logs, which tell of lost pre-blocks, are read with a delay. */
+    if (!rollup->has_lost_preblocks) sim_sleep(SIM_SECOND);
+    if (!rollup->has_lost_preblocks)
+        sim_fail("rebuilt: %s lacks the outcomes before pre-block %" PRIu64
+                 ", which the members keep",
+                 source, from);
+}
+
+/* The stream got most outcomes as their sequencer first computed them. Both lists end with the last one. */
+static void compare_with_stream(const struct server *sequencer,
+                                const json_t *outcomes,
+                                uint64_t from)
+{
+    const struct subscription *seen = subscriber_catch_up(sequencer->rollup);
+    const uint64_t both = u64_max(from, seen->from);
+
+    for (size_t back = 1;
+         back <= u64_max(json_array_size(outcomes), json_array_size(seen->outcomes)); back++) {
+        const json_t *own = json_array_get(outcomes, json_array_size(outcomes) - back);
+        const json_t *first =
+            json_array_get(seen->outcomes, json_array_size(seen->outcomes) - back);
+
+        if (both > 1 && field_number(own, "preblock") < both &&
+            field_number(first, "preblock") < both)
+            return;
+        if (json_equal(own, first)) continue;
+        world_note("%s", json_dumps(json_pack("[O?, O?]", own, first), JSON_COMPACT));
+        sim_fail("rebuilt: %s and the stream differ in outcome %zu from the end",
+                 sim_host_name(sequencer->host), back);
+    }
+}
+
 static void look_up_calls(const struct server *sequencer)
 {
     struct call *call;
@@ -233,6 +297,9 @@ static void check_sequencer(const struct server *sequencer)
     compare_with_record(sim_host_name(sequencer->host), sequencer->rollup->ns, outcomes, from);
     compare_descending(sequencer, outcomes);
     if (from <= 1) compare_balances(sequencer, outcomes);
+    if (from <= 1) compare_rows(sequencer, outcomes);
+    expect_complete(sim_host_name(sequencer->host), sequencer->rollup, from);
+    compare_with_stream(sequencer, outcomes, from);
     json_decref(outcomes);
     look_up_calls(sequencer);
 }
@@ -244,6 +311,7 @@ static void at_rest(void)
             check_sequencer(&rollup->sequencers[i]);
         const struct subscription *seen = subscriber_catch_up(rollup);
         compare_with_record("the stream", rollup->ns, seen->outcomes, seen->from);
+        expect_complete("the stream", rollup, seen->from);
     }
 }
 

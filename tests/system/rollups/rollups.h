@@ -66,7 +66,8 @@ struct payments {
     uint32_t number; /* from 0 */
     namespace_t ns;
     enum mode mode;
-    bool has_bridge; /* mode reveal allows none, so there every call fails for its fee */
+    bool has_bridge;         /* mode reveal allows none, so there every call fails for its fee */
+    bool has_lost_preblocks; /* that a rebuild needs */
     bool was_lied_to;
     char address[BASE58_TEXT_MAX];
     struct server l1, feeder, sequencers[SEQUENCERS_MAX];

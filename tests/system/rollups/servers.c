@@ -10,6 +10,18 @@
 
 #define LIAR_ALARM    "ALARM: --own-node-url http://" OWN_LIAR_ADDRESS " sent another pre-block"
 
+/* Only the loss of pre-blocks at all members excuses one. */
+static void check_rebuilds(const struct server *server, const char *news)
+{
+    for (const char *line = news; (line = strstr(line, "cannot be rebuilt")) != NULL; line++) {
+        const size_t len = strcspn(line, "\n");
+
+        if (memmem(line, len, "--export-url", strlen("--export-url")) == NULL)
+            sim_fail("rebuilt: %s: %.*s", sim_host_name(server->host), (int)len, line);
+        server->rollup->has_lost_preblocks = true;
+    }
+}
+
 static void check_log(struct server *server)
 {
     static const char *const alarms[] = {"ALARM",
@@ -24,6 +36,7 @@ static void check_log(struct server *server)
     service->log_read += strlen(news);
     const char *caught = server->rollup->was_lied_to ? strstr(news, LIAR_ALARM) : NULL;
     server->has_caught_liar |= caught != NULL;
+    check_rebuilds(server, news);
     for (size_t i = 0; i < sizeof alarms / sizeof alarms[0]; i++) {
         const char *found = strstr(news, alarms[i]);
 

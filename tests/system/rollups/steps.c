@@ -35,7 +35,7 @@ const struct step_kind rollup_step_kinds[] = {
     {"change_mode", STEP_BLOCKING, 20, change_mode, {ROLLUP}},
     {"stop_sequencer", STEP_BACKGROUND, 80, fault_stop_sequencer, {LATER, SEQUENCER, HOW, OUTAGE}},
     {"stop_sequencer", STEP_BACKGROUND, 40, fault_stop_sequencer, {AFTER, SEQUENCER, HOW, DOWN}},
-    {"lose_folder", STEP_BACKGROUND, 20, fault_lose_folder, {LATER, SEQUENCER, MAYBE("folder", 0, 3, 0), OUTAGE}},
+    {"lose_folder", STEP_BACKGROUND, 60, fault_lose_folder, {LATER, SEQUENCER, MAYBE("folder", 0, 3, 0), OUTAGE}},
     {"copy_folders", STEP_BACKGROUND, 12, fault_copy_folders, {LATER, SEQUENCER, OUTAGE}},
     {"cut_off_sequencer", STEP_BACKGROUND, 50, fault_cut_off_sequencer,
      {LATER, SEQUENCER, MAYBE("from_members", 1, 1, 30), MAYBE("from_l1", 1, 1, 50), LASTS_LONG}},

@@ -68,7 +68,7 @@ static void follow(struct subscriber *subscriber, struct event_base *base)
     struct http_call_options options = {
         .url.port = SEQUENCER_PORT,
         .method = "GET",
-        .path = text("/v1/outcomes?after=%s", subscriber->cursor),
+        .path = text("/v1/outcomes?rows=true&after=%s", subscriber->cursor),
         .headers = (const char *const[]){"Accept: text/event-stream", NULL},
         .timeout_ms = SILENCE_MS_MAX,
         .response_bytes_max = MIB,

@@ -12,7 +12,7 @@ foreach name : ['catch_up_exceeds_disk', 'catch_up_under_traffic', 'pruned_while
     'handover_during_fetch', 'read_during_pruning', 'rejoin_within_retention', 'return_within_retention', 'history_within_retention',
     'rejoin_for_a_rollup', 'own_member_lies', 'own_member_lies_alone', 'own_member_fails_over', 'uncertified_end_of_epoch',
     'uncertified_end_within_retention', 'slow_history_under_traffic', 'all_disks_fill', 'one_disk_fills',
-    'disks_fill_without_rollup_node', 'disks_fill_with_namespaces', 'replaced_committee']
+    'disks_fill_without_rollup_node', 'disks_fill_with_namespaces', 'replaced_committee', 'lost_folders']
   test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
     depends: system_programs, suite: ['sim', 'ci'], timeout: 900)
 endforeach
