@@ -60,21 +60,21 @@ struct sequencer_list {
 struct sequencers *sequencers_open(struct event_base *base,
                                    const struct sequencer_list *list,
                                    const struct lineage *lineage);
-void sequencers_close(struct sequencers *sequencers);
+void sequencers_close(struct sequencers *all);
 
 /* Call each second. Once the chain `has_ended`, a sequencer that has not learnt it gets no request, if another has. */
-void sequencers_ask(struct sequencers *sequencers, bool has_ended);
+void sequencers_ask(struct sequencers *all, bool has_ended);
 
 /* The current one's word, except that any of them can say that the committee is replaced. */
-const struct watch_rollup *sequencers_rollup(const struct sequencers *sequencers);
-const struct watch_sequencer *sequencers_facts(const struct sequencers *sequencers);
+const struct watch_rollup *sequencers_rollup(const struct sequencers *all);
+const struct watch_sequencer *sequencers_facts(const struct sequencers *all);
 
-uint32_t sequencers_count(const struct sequencers *sequencers);
-uint32_t sequencers_ready(const struct sequencers *sequencers); /* how many */
+uint32_t sequencers_count(const struct sequencers *all);
+uint32_t sequencers_ready(const struct sequencers *all); /* how many */
 
 /* The value of HTTP_CHAIN_HEADER for this observer, and that header as a line. */
-const char *sequencers_chain(const struct sequencers *sequencers);
-const char *sequencers_chain_line(const struct sequencers *sequencers);
+const char *sequencers_chain(const struct sequencers *all);
+const char *sequencers_chain_line(const struct sequencers *all);
 
 /* What a request needs. Zeros: the present. */
 struct sequencers_need {
@@ -86,34 +86,32 @@ struct sequencers_need {
 };
 
 /* The best one that is left, even if it seems to be down; or SEQUENCER_NONE. */
-uint32_t sequencers_choose(const struct sequencers *sequencers, const struct sequencers_need *need);
+uint32_t sequencers_choose(const struct sequencers *all, const struct sequencers_need *need);
 
 /* True if the one that sequencers_choose gives is better than `at` for more than its place in the list. */
-bool sequencers_have_better(const struct sequencers *sequencers,
+bool sequencers_have_better(const struct sequencers *all,
                             const struct sequencers_need *need,
                             uint32_t at);
 
 /* True if `at` has missed its last poll or is ignored now, and one that is left answers. A request there may hang for ever. */
-bool sequencers_should_leave(const struct sequencers *sequencers,
+bool sequencers_should_leave(const struct sequencers *all,
                              const struct sequencers_need *need,
                              uint32_t at);
-bool sequencers_is_up(const struct sequencers *sequencers, uint32_t at);
+bool sequencers_is_up(const struct sequencers *all, uint32_t at);
 
 /* True if `at` has older outcomes than `other`. */
-bool sequencers_has_more(const struct sequencers *sequencers, uint32_t at, uint32_t other);
+bool sequencers_has_more(const struct sequencers *all, uint32_t at, uint32_t other);
 
 /* Sets the URL, TLS and token of a call. */
-void sequencers_address(const struct sequencers *sequencers,
-                        struct http_call_options *call,
-                        uint32_t at);
+void sequencers_address(const struct sequencers *all, struct http_call_options *call, uint32_t at);
 
 /* True if the sequencer certainly did not act on the request. It then counts as down until its next poll. */
-bool sequencers_note_response(struct sequencers *sequencers,
+bool sequencers_note_response(struct sequencers *all,
                               uint32_t at,
                               const struct http_response *response);
 
 /* A user has learnt of this pre-block from `at`. So that no state goes back, a read at another one must wait for the floor; 0: none. */
-void sequencers_note_shown(struct sequencers *sequencers, uint32_t at, uint64_t index);
-uint64_t sequencers_floor(const struct sequencers *sequencers, uint32_t at);
+void sequencers_note_shown(struct sequencers *all, uint32_t at, uint64_t index);
+uint64_t sequencers_floor(const struct sequencers *all, uint32_t at);
 
 #endif

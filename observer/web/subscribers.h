@@ -24,18 +24,18 @@ struct subscribers_options {
 };
 
 struct subscribers *subscribers_open(const struct subscribers_options *options); /* never NULL */
-void subscribers_close(struct subscribers *subscribers);
+void subscribers_close(struct subscribers *all);
 
 /* Answers a request for the stream of /v1/outcomes, now or later. */
-void subscribers_add(struct subscribers *subscribers, struct http_request *request);
+void subscribers_add(struct subscribers *all, struct http_request *request);
 
-void subscribers_second(struct subscribers *subscribers); /* call each second */
+void subscribers_second(struct subscribers *all); /* call each second */
 
 struct subscribers_figures {
     uint32_t streams;
     uint64_t wakes;
     uint64_t pages;
 };
-struct subscribers_figures subscribers_figures(const struct subscribers *subscribers);
+struct subscribers_figures subscribers_figures(const struct subscribers *all);
 
 #endif
