@@ -13,6 +13,7 @@
 
 static struct rollup_view rollup;
 static struct event_base *base;
+static struct chain *chain;
 static struct ahead *ahead;
 static struct admission *admission;
 static uint32_t now;
@@ -24,6 +25,12 @@ static uint32_t asked, ended;
 
 static struct job blockers[RUNNER_THREADS_MAX];
 static sem_t released;
+
+static void ignore_preblock(void *context, const struct da_preblock *preblock)
+{
+    (void)context;
+    (void)preblock;
+}
 
 static int set_up(void **unused)
 {
@@ -37,8 +44,13 @@ static int set_up(void **unused)
     rollup = (struct rollup_view){.prefix = ""};
     memcpy(rollup.address, calls_rig.chain->address, sizeof rollup.address);
     base = event_base_new();
-    ahead = ahead_open(&(struct ahead_options){
-        .base = base, .rollup = &rollup, .committee = &committee, .outcome_bytes_max = 1u << 20});
+    chain = chain_new(&(struct chain_options){
+        .committee = &committee, .rollup = &rollup, .on_preblock = ignore_preblock});
+    ahead = ahead_open(&(struct ahead_options){.base = base,
+                                               .chain = chain,
+                                               .rollup = &rollup,
+                                               .committee = &committee,
+                                               .outcome_bytes_max = 1u << 20});
     while (ahead_load_kernel(&reason, ahead, pvm_durable(calls_rig.pvm)) == ENGINE_COMPILING)
         event_base_loop(base, EVLOOP_ONCE);
     ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
@@ -53,6 +65,7 @@ static int tear_down(void **unused)
     (void)unused;
     if (admission != NULL) admission_close(admission);
     if (ahead != NULL) ahead_close(ahead);
+    chain_free(chain);
     event_base_free(base);
     (void)calls_end_with_results();
     for (uint32_t i = 0; i < CHECKS; i++)
@@ -203,6 +216,25 @@ static void test_a_slow_check_admits_no_copy(void **unused)
     ask(&calls[1], 0);
     wait_for_checks(3);
     assert_int_equal(results[1], CHECK_ADMITTED);
+}
+
+/* The pre-blocks that the state lacks may bring the funds. */
+static void test_a_state_that_is_behind_refuses_only_a_signature(void **unused)
+{
+    (void)unused;
+    calls[0] = sign(0, CALLS_POOL + 1);
+    calls[1] = sign(1, 0);
+    calls[1].data[57] ^= 1;
+    ask(&calls[0], 0);
+    wait_for_checks(1);
+    assert_int_equal(results[0], CHECK_REFUSED);
+
+    chain_add(chain, &(struct da_preblock){.header.index = ahead_executed(ahead) + 100});
+    ask(&calls[0], 0);
+    ask(&calls[1], 0);
+    wait_for_checks(3);
+    assert_int_equal(results[0], CHECK_BUSY);
+    assert_int_equal(results[1], CHECK_REFUSED);
 }
 
 /* Otherwise the calls in flight, and with them the fee tests, would grow with the age of the oldest check. */
@@ -428,6 +460,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_concurrent_checks_end_in_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_check_admits_no_copy, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_state_that_is_behind_refuses_only_a_signature,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_sender_does_not_stall_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_check_keeps_no_other_sender_in_flight, set_up,
                                         tear_down),
