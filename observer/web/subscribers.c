@@ -51,10 +51,11 @@ struct subscriber {
 
     struct interest interest;
     struct outcome_cursor cursor;
-    char id[CURSOR_TEXT_MAX]; /* of a cursor with the same `seen`, */
-    bool is_named;            /* and if so, of this one */
-    uint64_t gap_told;        /* the `complete_from` of the last event `gap` */
-    uint64_t fed;             /* the last event that it has passed, unless it rests */
+    struct outcome_cursor checked; /* of the last page */
+    char id[CURSOR_TEXT_MAX];      /* of a cursor with the same `seen`, */
+    bool is_named;                 /* and if so, of this one */
+    uint64_t gap_told;             /* the `complete_from` of the last event `gap` */
+    uint64_t fed;                  /* the last event that it has passed, unless it rests */
 
     struct event *timer;
     uint32_t pause_ms;
@@ -331,6 +332,7 @@ static void take_page(struct subscriber *subscriber, const struct relay_page *pa
     CHECK(outcome_cursor_parse(&subscriber->cursor, subscriber->id));
     subscriber->is_named = true;
     subscriber->gap_told = page->gap;
+    subscriber->checked = page->checked;
     subscriber->waiting_us = 0;
     feed_start(feed);
     if (page->has_more) {
@@ -430,12 +432,15 @@ static char *target_of(const struct subscriber *subscriber)
     const bool is_first = subscriber->sse == NULL;
     const bool is_last =
         subscriber->waiting_us > 0 && clock_now_us() - subscriber->waiting_us >= CURSOR_WAIT_US;
-    char *target;
+    char checked[OUTCOME_CURSOR_TEXT_MAX], *target;
 
-    CHECK(asprintf(&target, RELAY_PAGE "%sbytes=%" PRIu64 "&gap=%" PRIu64 "%s%s", subscriber->query,
+    outcome_cursor_text(checked, &subscriber->checked);
+    CHECK(asprintf(&target, RELAY_PAGE "%sbytes=%" PRIu64 "&gap=%" PRIu64 "&checked=%s%s%s",
+                   subscriber->query,
                    is_first ? FIRST_PAGE_BYTES
                             : u64_min(sse_room(subscriber->sse), RELAY_PAGE_BYTES_MAX),
-                   subscriber->gap_told, is_first ? "&first=1" : "", is_last ? "&last=1" : "") > 0);
+                   subscriber->gap_told, checked, is_first ? "&first=1" : "",
+                   is_last ? "&last=1" : "") > 0);
     return target;
 }
 

@@ -293,10 +293,18 @@ static void reply_page(struct stream *stream, struct http_request *request, bool
 {
     uint64_t bytes = RELAY_PAGE_BYTES_MAX;
     char cursor[CURSOR_TEXT_MAX];
+    const char *text = http_query(request, "checked");
+    struct outcome_cursor checked = {0};
 
     if (!request_number(&bytes, request, "bytes", 0, RELAY_PAGE_BYTES_MAX) ||
         !request_number(&stream->gap_told, request, "gap", 0, INT64_MAX))
         return;
+    if (text != NULL && !outcome_cursor_parse(&checked, text)) {
+        http_fail(request, 400, "bad_request", "checked: expected that field of a page");
+        return;
+    }
+    stream->reader.checked = checked.seen;
+    stream->reader.checked_forcings = checked.forcings;
     CHECK((stream->page = evbuffer_new()) != NULL);
     stream->room = bytes;
     if (http_query(request, "first") != NULL) add_head(stream);
@@ -307,6 +315,8 @@ static void reply_page(struct stream *stream, struct http_request *request, bool
         .events = {evbuffer_pullup(stream->page, -1), evbuffer_get_length(stream->page)},
         .cursor = cursor,
         .covers = has_more ? stream->reader.cursor : covered_by(stream),
+        .checked = {stream->reader.checked, stream->reader.checked,
+                    stream->reader.checked_forcings},
         .has_more = has_more,
         .gap = stream->gap_told,
         .interest = interest_of(&stream->reader.filter),

@@ -115,14 +115,15 @@ json_t *relay_page_json(const struct relay_page *page)
 {
     uint8_t history[HISTORY_BYTES];
     struct writer writer = writer_make(history, sizeof history);
-    char covers[OUTCOME_CURSOR_TEXT_MAX];
+    char covers[OUTCOME_CURSOR_TEXT_MAX], checked[OUTCOME_CURSOR_TEXT_MAX];
 
     write_history(&writer, &page->history);
     outcome_cursor_text(covers, &page->covers);
-    return json_pack("{s:s%, s:s, s:s, s:b, s:I, s:o, s:o}", "events",
+    outcome_cursor_text(checked, &page->checked);
+    return json_pack("{s:s%, s:s, s:s, s:s, s:b, s:I, s:o, s:o}", "events",
                      page->events.len > 0 ? (const char *)page->events.data : "", page->events.len,
-                     "cursor", page->cursor, "covers", covers, "more", page->has_more, "gap",
-                     (json_int_t)page->gap, "tags",
+                     "cursor", page->cursor, "covers", covers, "checked", checked, "more",
+                     page->has_more, "gap", (json_int_t)page->gap, "tags",
                      json_hex(page->interest.tags, page->interest.count * sizeof(struct tag)),
                      "history", json_hex(history, sizeof history));
 }
@@ -130,6 +131,7 @@ json_t *relay_page_json(const struct relay_page *page)
 bool relay_read_page(struct relay_page *ret_page, const json_t *json)
 {
     const char *tags = json_text_of(json, "tags"), *digits = json_text_of(json, "history");
+    const char *checked = json_text_of(json, "checked");
     const size_t count = strlen(tags) / 2 / sizeof(struct tag);
     uint8_t history[HISTORY_BYTES];
     struct outcome_cursor cursor;
@@ -142,6 +144,7 @@ bool relay_read_page(struct relay_page *ret_page, const json_t *json)
     if (count > INTEREST_TAGS_MAX || strlen(page.cursor) >= CURSOR_TEXT_MAX ||
         !outcome_cursor_parse(&cursor, page.cursor) ||
         !outcome_cursor_parse(&page.covers, json_text_of(json, "covers")) ||
+        (checked[0] != '\0' && !outcome_cursor_parse(&page.checked, checked)) ||
         !hex_decode(page.interest.tags, count * sizeof(struct tag), tags, strlen(tags)) ||
         !hex_decode(history, sizeof history, digits, strlen(digits)))
         return false;

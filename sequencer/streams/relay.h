@@ -6,6 +6,7 @@
  *
  *   bytes   of events, after which the page ends       gap    the field `gap` of the page before
  *   first   begins with the event `head`               last   refuses instead of status 202
+ *   checked the field `checked` of the page before, because a cursor stands still during the changes of a forcing
  *
  * GET RELAY_FEED is the stream without a filter, but with a `head` after each progress. Each event begins with a line "about: HEX",
  * which has what the observer needs to give it to the right users:
@@ -58,8 +59,9 @@ bool relay_read_event(struct relay_event *ret_event, char *text, size_t len);
 
 struct relay_page {
     struct bytes events;
-    const char *cursor;           /* behind them */
-    struct outcome_cursor covers; /* the same, and beyond what the filter has left out */
+    const char *cursor;            /* behind them */
+    struct outcome_cursor covers;  /* the same, and beyond what the filter has left out */
+    struct outcome_cursor checked; /* a reader's `checked` as both places, and `checked_forcings` */
     bool has_more;
     uint64_t gap; /* the `complete_from` of the stream's last event `gap` */
     struct interest interest;

@@ -154,6 +154,7 @@ cluster_tests = {
   'cluster_connections': ['observer/connections.py', 'ci', 400, wallets_built['payments']],
   'cluster_exact_streams': ['observer/exact_streams.py', 'ci sanitize', 600, wallets_built['payments']],
   'cluster_feed': ['observer/feed.py', 'ci sanitize', 400],
+  'cluster_many_changes': ['observer/many_changes.py', 'ci', 600, wallets_built['payments']],
   'cluster_many_streams': ['observer/many_streams.py', 'ci', 600, wallets_built['payments']],
   'cluster_several_sequencers': ['observer/several_sequencers.py', 'ci sanitize waits', 600],
   'cluster_full_disk': ['observer/full_disk.py', 'full', 900],
