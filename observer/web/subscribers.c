@@ -189,6 +189,7 @@ static bool is_news(const struct subscriber *subscriber, const struct feed_event
         return subscriber->gap_told != relay->complete_from &&
                (place_compare(cursor->final, relay->place) < 0 ||
                 cursor->final.preblock < u64_minus(relay->complete_from, 1));
+    if (relay->is_void && place_compare(relay->place, cursor->seen) > 0) return false;
     const bool is_first = relay->kind == RELAY_OPTIMISTIC && !event->is_revision;
     return place_compare(relay->place, is_first ? cursor->seen : cursor->final) > 0 &&
            interest_is_met(&subscriber->interest, relay->tags);

@@ -95,6 +95,7 @@ static bool add_outcome(void *context, const struct outcome_row *row, enum outco
     if (stream->is_feed) {
         interest_tags_of_row(&stream->streams->tags, row, news);
         event.tags = tags_view(&stream->streams->tags);
+        event.is_void = news == OUTCOME_NEWS_FINAL && outcomes_is_void(&stream->reader.filter, row);
     }
     add_event(stream, &event, rows_outcome_json(row, &view, stream->reader.filter.has_rows));
     return stream->room > 0;
@@ -361,6 +362,7 @@ void outcome_streams_add(struct outcome_streams *streams,
         .streams = streams, .reader = *reader, .is_feed = strcmp(request->path, RELAY_FEED) == 0};
     stream->reader.take = add_outcome;
     stream->reader.context = stream;
+    stream->reader.takes_voids = stream->is_feed;
     if (strcmp(request->path, RELAY_PAGE) == 0)
         reply_page(stream, request, is_replayed);
     else if (open_stream(stream, request, is_replayed))
@@ -380,7 +382,7 @@ struct outcome_streams *outcome_streams_new(struct event_base *base, struct sequ
     streams->ahead = sequencer_ahead(sequencer);
     streams->audience = audience_new(base, (struct audience_options){on_wake, on_beat});
     streams->scout = (struct outcome_reader){
-        .filter.has_rows = true, .take = wake_concerned, .context = streams};
+        .filter.has_rows = true, .takes_voids = true, .take = wake_concerned, .context = streams};
     streams->scouting = evtimer_new(base, on_scouting, streams);
     CHECK(streams->scouting != NULL);
     return streams;

@@ -152,11 +152,15 @@ static bool is_final(const struct pass *pass, const struct outcome_row *row)
     return place_compare(row->place, outcome_header_final(pass->view->header)) <= 0;
 }
 
-/* It only tells that an optimistic outcome is gone, and a sequencer that never had that one has no such row. */
+bool outcomes_is_void(const struct outcome_filter *filter, const struct outcome_row *row)
+{
+    return outcome_is_blank(&row->outcome) && (row->changes.parts == 0 || !filter->has_rows);
+}
+
+/* A sequencer that never had the optimistic outcome has no such row. */
 static bool is_void(const struct pass *pass, const struct outcome_row *row)
 {
-    return outcome_is_blank(&row->outcome) && is_final(pass, row) &&
-           (row->changes.parts == 0 || !pass->reader->filter.has_rows);
+    return outcomes_is_void(&pass->reader->filter, row) && is_final(pass, row);
 }
 
 /* ---- lists ----------------------------------------------------------------------------------- */
@@ -240,8 +244,8 @@ static bool visit_changed(void *context, const struct outcome_row *row)
 static bool visit_final(void *context, const struct outcome_row *row)
 {
     struct outcome_reader *reader = ((struct pass *)context)->reader;
-    const bool is_news =
-        !is_void(context, row) || place_compare(row->place, reader->cursor.seen) <= 0;
+    const bool is_news = reader->takes_voids || !is_void(context, row) ||
+                         place_compare(row->place, reader->cursor.seen) <= 0;
 
     reader->cursor.final = row->place;
     reader->cursor.seen = place_max(reader->cursor.seen, row->place);

@@ -38,6 +38,8 @@ struct outcome_reader {
     bool (*take)(void *context, const struct outcome_row *row, enum outcome_news news);
     void *context;
 
+    bool takes_voids; /* even unseen ones, because it reads for others */
+
     /* Of a stream that looks for the changes after so many forcings. */
     uint64_t checked_forcings;
     struct place checked;
@@ -55,6 +57,9 @@ bool outcomes_list_back(struct outcome_reader *reader,
                         const struct outcomes_view *view,
                         struct place after);
 bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *view);
+
+/* True if the row, once it is final, only tells this filter's reader that an optimistic outcome is gone. */
+bool outcomes_is_void(const struct outcome_filter *filter, const struct outcome_row *row);
 
 /* The pre-block from which no outcome is missing, or lacks changes that the reader wants. */
 uint64_t outcomes_complete_from(const struct outcome_reader *reader,

@@ -50,6 +50,7 @@ char *relay_about_line(const struct relay_event *event)
     if (event->kind == RELAY_HEAD) write_history(&writer, &event->history);
     if (event->kind == RELAY_GAP) writer_u64_be(&writer, event->complete_from);
     if (event->kind != RELAY_HEAD) place_encode(&writer, event->place);
+    if (event->is_void) writer_u8(&writer, 1);
     const size_t len = sizeof name - 1 + 2 * (writer.len + event->tags.len);
     char *line = malloc(len + sizeof "\n");
     CHECK(line != NULL);
@@ -85,6 +86,7 @@ static bool read_about(struct relay_event *event, char *digits, size_t count)
     if (event->kind == RELAY_HEAD) read_history(&event->history, &reader);
     if (event->kind == RELAY_GAP) event->complete_from = reader_u64_be(&reader);
     if (event->kind != RELAY_HEAD) event->place = place_decode(&reader);
+    event->is_void = reader.left % sizeof(struct tag) == 1 && reader_u8(&reader) == 1;
     event->tags = reader_view(&reader, reader.left);
     return !reader.failed && event->tags.len % sizeof(struct tag) == 0;
 }

@@ -13,7 +13,7 @@
  *
  *   head   replays u32 | the chain's id | the rollup's address; this is the history that cursors are named after
  *   gap    complete_from u64 | the place up to which outcomes are pruned; or 0 | the place up to which they are being rebuilt
- *   other  the outcome's place | its tags (interest_tags_of_row) */
+ *   other  the outcome's place | 01, only for a void `final` | its tags (interest_tags_of_row) */
 #ifndef SEQUENCER_STREAMS_RELAY_H
 #define SEQUENCER_STREAMS_RELAY_H
 
@@ -45,6 +45,7 @@ struct relay_event {
     uint64_t complete_from;       /* of a gap */
     struct place place;           /* of a gap or an outcome */
     struct bytes tags;            /* of an outcome */
+    bool is_void;                 /* a `final` only for those that have seen its place */
 
     /* Only from relay_read_event. */
     struct outcome_cursor cursor;
