@@ -546,9 +546,9 @@ void outcomes_settle(struct outcomes *outcomes, uint64_t index, const struct out
 uint64_t outcomes_lacking(const struct outcomes *outcomes)
 {
     const struct outcome_header *header = &outcomes->header;
-    const uint64_t from = u64_max(header->complete_from, header->rows_from);
 
-    return from > outcome_header_unpruned(header) ? from : 0;
+    if (header->complete_from <= outcome_header_unpruned(header)) return 0;
+    return u64_max(header->complete_from, header->rows_from);
 }
 
 void outcomes_expect_rebuild(struct outcomes *outcomes, bool is_expected)

@@ -89,7 +89,8 @@ struct outcomes_final {
 /* A state after pre-block `index` is served, and has every known forcing. `final` NULL: nothing is verified yet. */
 void outcomes_settle(struct outcomes *outcomes, uint64_t index, const struct outcomes_final *final);
 
-/* The pre-block before which outcomes, or their changes, are missing for another cause than pruning; 0: none are. */
+/* The pre-block before which a rebuild adds outcomes and their changes. 0: no outcome is missing for another cause than pruning.
+ * Missing changes alone are no cause, because the room for them would cost a full store its oldest outcomes. */
 uint64_t outcomes_lacking(const struct outcomes *outcomes);
 
 /* While this is set, readers wait for what is lacking instead of passing over it. */

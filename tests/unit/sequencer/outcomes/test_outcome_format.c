@@ -103,6 +103,7 @@ static void expect_opened(uint8_t version)
     assert_false(outcomes_is_final(&view, (struct place){2, PLACE_BETWEEN, 2}));
     assert_int_equal(outcomes_is_final(&view, place_end(6)), version > 1);
     assert_int_equal(outcome_header_complete_from(view.header), version == 1 ? 1 : 6);
+    if (version == 1) assert_int_equal(outcomes_lacking(outcomes), 0); /* it lacks only changes */
 
     /* Earlier versions lack the changes, and only a reader that wants them is told. */
     json_t *json = rows_outcome_json(&row, &view, true);
