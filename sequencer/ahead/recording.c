@@ -21,6 +21,7 @@ static void start_history(struct recording *recording)
     const struct state_identity identity = shared_identity(recording->shared);
     const struct durable *view = optimistic_view(recording->shared->optimistic);
     struct outcomes_start start = {.index = read_number(view, "/index"),
+                                   .forcings = read_number(view, "/forced"),
                                    .is_resumed = recording->origin == RECORDING_RESUMED,
                                    .begins_chain = recording->origin == RECORDING_TAKEOVER};
 

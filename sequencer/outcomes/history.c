@@ -30,6 +30,7 @@ struct outcomes {
     uint64_t machine_through; /* and has come so far */
     bool is_settled;
     uint64_t settled_forcings;
+    uint64_t start_forcings;
     uint64_t changed;
 
     bool ignores_run; /* it knows fewer forcings than the store, so a rewind will follow */
@@ -301,6 +302,7 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
 
     outcomes->is_settled = outcomes->ignores_run = outcomes->is_replaying = false;
     outcomes->identity = start->identity;
+    outcomes->start_forcings = start->forcings;
     open_own(outcomes);
     if (outcomes->is_closed) return false;
     const bool is_new = digest_is_zero(&header->identity);
@@ -654,6 +656,7 @@ struct outcomes_view outcomes_view(const struct outcomes *outcomes)
                                   .header = &outcomes->header,
                                   .is_settled = outcomes->is_settled,
                                   .forcings = outcomes->settled_forcings,
+                                  .start_forcings = outcomes->start_forcings,
                                   .is_rebuild_expected = outcomes->is_rebuild_expected,
                                   .changed = outcomes->changed};
 }

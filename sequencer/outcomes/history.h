@@ -30,6 +30,7 @@ void outcomes_release(struct outcomes *outcomes);
 void outcomes_discard(struct outcomes *outcomes);
 
 struct outcomes_start {
+    uint64_t forcings; /* that its state knows */
     struct digest identity;
     uint64_t index;    /* runs will report everything after this pre-block, */
     bool is_resumed;   /* from the saved state, and not from a copy */
@@ -121,7 +122,8 @@ struct outcomes_view {
     bool is_settled;   /* no row is from before the last forcing */
     uint64_t forcings; /* the header's, when that last held */
     bool is_rebuild_expected;
-    uint64_t changed; /* rows that were replaced since the start */
+    uint64_t start_forcings; /* the machine has run the items of all later ones itself */
+    uint64_t changed;        /* rows that were replaced since the start */
 };
 struct outcomes_view outcomes_view(const struct outcomes *outcomes);
 

@@ -62,7 +62,8 @@ bool outcomes_must_wait(const struct outcome_reader *reader, const struct outcom
     const uint64_t from = outcomes_complete_from(reader, view);
 
     /* A migration or forced items can follow the end of the last incomplete pre-block. */
-    const bool needs_more = reader->filter.has_rows || cursor->forcings < view->forcings;
+    const bool needs_more =
+        reader->filter.has_rows || cursor->forcings < u64_min(view->forcings, view->start_forcings);
     return view->is_rebuild_expected &&
            view->header->complete_from > outcome_header_unpruned(view->header) &&
            cursor->final.preblock < from - !needs_more;
