@@ -364,9 +364,24 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
     take_body(exchange, NULL, access.bytes);
 }
 
+static uint32_t silence_s(const struct http_server_options *options)
+{
+    return options->silence_s == 0 ? SILENCE_S_DEFAULT : options->silence_s;
+}
+
+/* Without this header, Node.js closes an idle connection after 4 s. The margin lets the client close first. */
+static void offer_connection(struct exchange *exchange)
+{
+    char text[32];
+
+    (void)snprintf(text, sizeof text, "timeout=%u", silence_s(&exchange->server->options) * 2 / 3);
+    exchange_add_header(exchange, "Keep-Alive", text);
+}
+
 static enum MHD_Result send_reply(struct exchange *exchange)
 {
     if (exchange->len < 0) admit_stream(exchange);
+    if (exchange->len >= 0) offer_connection(exchange);
     if (exchange->server->options.cors)
         exchange_add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->server->options.cors && exchange->code == 429)
@@ -543,9 +558,8 @@ static struct MHD_Daemon *start_daemon(void *context)
         is_polled ? MHD_OPTION_CONNECTION_LIMIT : MHD_OPTION_LISTEN_SOCKET,
         is_polled ? FD_SETSIZE : server->listener, MHD_OPTION_NOTIFY_CONNECTION, on_connection,
         server, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server, MHD_OPTION_CONNECTION_TIMEOUT,
-        options->silence_s == 0 ? SILENCE_S_DEFAULT : options->silence_s,
-        options->tls == NULL ? MHD_OPTION_END : MHD_OPTION_HTTPS_CERT_CALLBACK2, on_handshake,
-        MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
+        silence_s(options), options->tls == NULL ? MHD_OPTION_END : MHD_OPTION_HTTPS_CERT_CALLBACK2,
+        on_handshake, MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
 }
 
 static void start_poller(struct http_server *server)

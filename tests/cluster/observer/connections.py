@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
 """An observer with TLS on both sides keeps its connections to the sequencer, and notices when that has closed them.
+Node.js keeps its connection to the observer during a pause.
 
 With --measure N it makes N requests of each kind, also over plain HTTP, and prints the observer's CPU time for one."""
 
 import argparse
 import contextlib
 import http.client
+import os
 import pathlib
 import select
 import socket
 import socketserver
 import ssl
+import subprocess
 import sys
 import threading
 import time
@@ -107,6 +110,16 @@ def keeps_connections(pair: Pair) -> None:
     step("the first POST after the sequencer's restart does not go into a closed connection")
 
 
+def node_keeps_its_connection(pair: Pair) -> None:
+    relay = Relay(pair.base)
+    ask = f"await (await fetch('https://127.0.0.1:{relay.server_address[1]}/v1/rollup')).json();"
+    pause = "await new Promise((wake) => setTimeout(wake, 5500));"  # Node's own limit is 4 s
+    subprocess.run(["node", "--input-type=module", "-e", ask + pause + ask], check=True, timeout=120,
+                   env={**os.environ, "NODE_EXTRA_CA_CERTS": str(pair.cluster.directory / "server.pem")})
+    check(relay.accepted == 1, f"Node made {relay.accepted} connections for two requests")
+    step("Node's request after a pause needs no handshake")
+
+
 def measure(pairs: list[Pair], count: int) -> None:
     """In turns of 20, because the machine's speed varies."""
     for requests in zip(*(pair.requests() for pair in pairs), strict=True):
@@ -132,7 +145,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     if args.measure:
         measure([Pair(cluster, "http"), Pair(cluster, "https")], args.measure)
     else:
-        keeps_connections(Pair(cluster, "https"))
+        keeps_connections(pair := Pair(cluster, "https"))
+        node_keeps_its_connection(pair)
 
 
 if __name__ == "__main__":
