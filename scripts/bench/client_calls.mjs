@@ -4,7 +4,7 @@
 import { createPrivateKey, randomBytes, randomUUID, sign } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { Network, Rollup, verifyProof } from "dsn";
+import { Network, NodeReader, Rollup, verifyProof } from "dsn";
 
 const TOKEN = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT:7";
 const [{ FileStore }, { writeBase58 }, { digestOf }] = await Promise.all(["file_store", "address", "proof"].map((name) => import(`./${name}.js`)));
@@ -32,13 +32,29 @@ function network(url, { committee: path, small, large, followed }) {
   };
 }
 
+/** @param {Rollup | NodeReader} client @param {string} me @returns {Calls} */
+function reads(client, me) {
+  const table = client.table("balance");
+  return {
+    "state": () => client.state("/index"),
+    "stateU64, stateAmount": async () => [await client.stateU64("absent", me), await client.stateAmount("absent", me)],
+    "tables, count": async () => [await client.tables(), await table.count()],
+    "get": () => table.get(me),
+    "page, 100 rows": () => table.page(),
+    "scan, 10 pages": () => take(table.scan({ pageSize: 10 }), 100),
+  };
+}
+
+/** @param {string} url @param {any} given @returns {Calls} */
+const reader = (url, { me }) => reads(new NodeReader(url), me);
+
 /** @param {string} url @param {any} given @returns {Calls} */
 function rollup(url, { node, folder, key, publicKey, me, signed, hash }) {
   const client = new Rollup(url, { rollupNodeUrl: node, store: new FileStore(`${folder}/calls`) });
   const secret = createPrivateKey({ key: Buffer.from(`302e020100300506032b657004220420${key}`, "hex"), format: "der", type: "pkcs8" });
   const signer = { publicKey: async () => writeBase58("0d0f25d9", Buffer.from(publicKey, "hex")),
     sign: async (/** @type {string} */ payload) => ({ prefixSig: writeBase58("09f5cd8612", sign(null, digestOf(Buffer.from(payload, "hex")), secret)) }) };
-  const [table, pay] = [client.table("balance"), `pay 0.001 tez to ${me}`];
+  const pay = `pay 0.001 tez to ${me}`;
   return {
     "info": () => client.info(),
     "sign": () => client.sign(signer, pay),
@@ -46,15 +62,17 @@ function rollup(url, { node, folder, key, publicKey, me, signed, hash }) {
     "call, 2 kB": () => client.call(signer, "x".repeat(2048)),
     "call with an id": () => client.call(signer, pay, { id: randomUUID() }),
     "resume_call, pending_calls": async () => [await client.call(signer, pay, { id: "one" }), await client.resumeCall("one"), await client.pendingCalls()],
+    "a call to its forget_call": async () => {
+      await client.call(signer, pay, { id: "forgotten" });
+      await client.resumeCall("forgotten", { final: true });
+      await client.forgetCall("forgotten");
+    },
+    "checkSigner": () => client.checkSigner(signer),
     "send, again": () => client.send(signed),
     "call_status": () => client.callStatus(signed),
     "dry_run": () => client.dryRun(signer, pay),
     "outcome": () => client.outcome(hash),
-    "state": () => client.state("/index"),
-    "tables, count": async () => [await client.tables(), await table.count()],
-    "get": () => table.get(me),
-    "page, 100 rows": () => table.page(),
-    "scan, 10 pages": () => take(table.scan({ pageSize: 10 }), 100),
+    ...reads(client, me),
     "history, 1": () => client.history(me, { limit: 1 }),
     "history, 100": () => client.history(me),
     "events, 100": async () => take(await client.events({ after: 0 }), 100),
@@ -72,7 +90,7 @@ function rollup(url, { node, folder, key, publicKey, me, signed, hash }) {
 const offline = (_url, { proof, committee }) => ({ verify_proof: () => verifyProof(proof, committee) });
 
 /** @type {Record<string, typeof offline>} */
-const GROUPS = { network, rollup, offline };
+const GROUPS = { network, rollup, reader, offline };
 /** @type {Record<string, Calls>} */
 const made = {};
 for await (const line of createInterface({ input: process.stdin })) {

@@ -36,15 +36,35 @@ def network_calls(url: str, given: dict[str, Any]) -> Calls:
     }
 
 
+def reads(client: dsn.Rollup | dsn.NodeReader, me: str) -> Calls:
+    table = client.table("balance")
+    return {
+        "state": lambda: client.state("/index"),
+        "tables, count": lambda: [client.tables(), table.count()],
+        "get": lambda: table.get(me),
+        "page, 100 rows": table.page,
+        "scan, 10 pages": lambda: list(itertools.islice(table.scan(page_size=10), 100)),
+    }
+
+
+def reader_calls(url: str, given: dict[str, Any]) -> Calls:
+    return reads(dsn.NodeReader(url), given["me"])
+
+
 def rollup_calls(url: str, given: dict[str, Any]) -> Calls:
     rollup = dsn.Rollup(url, rollup_node_url=given["node"], store=f"{given['folder']}/calls.db")
     signer = dsn.TezosSigner(given["key"])
-    me, signed, table = signer.address, bytes.fromhex(given["signed"]), rollup.table("balance")
+    me, signed = signer.address, bytes.fromhex(given["signed"])
     pay = f"pay 0.001 tez to {me}"
 
     def stream() -> object:
         with rollup.events(after=0) as updates:
             return list(itertools.islice(updates, 100))
+
+    def forget() -> None:
+        rollup.call(signer, pay, id="forgotten")
+        rollup.resume_call("forgotten", final=True)
+        rollup.forget_call("forgotten")
 
     def withdraw() -> None:
         rollup.execute_withdrawal(rollup.call(signer, f"withdraw 1 tez to {me}").withdrawals[0].id, wait=300)
@@ -55,18 +75,15 @@ def rollup_calls(url: str, given: dict[str, Any]) -> Calls:
         "sign": lambda: rollup.sign(signer, pay),
         "call": lambda: rollup.call(signer, pay),
         "call, 2 kB": lambda: rollup.call(signer, "x" * 2048),
-        "call with an id": lambda: rollup.call(signer, pay, id=secrets.token_hex(8)),
         "resume_call, pending_calls": lambda: [rollup.call(signer, pay, id="one"), rollup.resume_call("one"),
                                                rollup.pending_calls()],
+        "call with an id": lambda: rollup.call(signer, pay, id=secrets.token_hex(8)),
+        "a call to its forget_call": forget,
         "send, again": lambda: rollup.send(signed),
         "call_status": lambda: rollup.call_status(signed),
         "dry_run": lambda: rollup.dry_run(signer, pay),
         "outcome": lambda: rollup.outcome(dsn.transaction_hash(signed)),
-        "state": lambda: rollup.state("/index"),
-        "tables, count": lambda: [rollup.tables(), table.count()],
-        "get": lambda: table.get(me),
-        "page, 100 rows": table.page,
-        "scan, 10 pages": lambda: list(itertools.islice(table.scan(page_size=10), 100)),
+        **reads(rollup, me),
         "history, 1": lambda: rollup.history(me, limit=1),
         "history, 100": lambda: rollup.history(me),
         "events, 100": stream,
