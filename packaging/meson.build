@@ -7,8 +7,8 @@ install_subdir('../docs', exclude_files: 'verify_proof.py', install_dir: get_opt
 install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', install_dir: get_option('datadir') / 'doc/dsn/docs')
 # The manual links to these files beside the code.
 foreach folder : ['consensus', 'consensus/core', 'consensus/migration', 'consensus/store', 'devnet',
-    'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'scripts', 'sequencer/ahead', 'sequencer/plan',
-    'tests', 'tests/bench', 'tests/cluster', 'tests/releases', 'tests/fuzz',
+    'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'scripts', 'sequencer', 'sequencer/ahead',
+    'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/releases', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',
     'tests/sim/deployment', 'tests/system/mutations', 'tests/system/seats', 'examples/evm']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
