@@ -12,7 +12,7 @@ async function examples() {
   if (!block) return {};
   const [transaction] = await get(`v1/preblocks/${block.index}/transactions?limit=1`);
   return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/index', table: 'balance',
-    block: 'head'};
+    block: 'head', part: '0'.repeat(112)};
 }
 
 function addressOf(path, fields) {

@@ -150,7 +150,7 @@ cluster_tests = {
   'cluster_witness': ['node/witness.py', 'ci waits', 800],
   'cluster_strangers': ['node/strangers.py', 'ci', 800],
 
-  'cluster_answers': ['observer/answers.py', 'ci', 600, wallets_built['payments']],
+  'cluster_answers': ['observer/answers.py', 'ci', 600, [wallets_built['payments'], kernel_tables]],
   'cluster_connections': ['observer/connections.py', 'ci', 400, wallets_built['payments']],
   'cluster_exact_streams': ['observer/exact_streams.py', 'ci sanitize', 600, wallets_built['payments']],
   'cluster_feed': ['observer/feed.py', 'ci sanitize', 400],

@@ -112,6 +112,17 @@ def a_page_may_read(user: RecordingUser, index: int) -> None:
     check(reply.status // 100 == 2 and reply.headers["Access-Control-Allow-Origin"] == "*", f"the rollup node: {reply}")
 
 
+def many_changes(user: RecordingUser) -> None:
+    digest = user.submit(b"open 1 600")["id"]
+    part, keys = user.get(f"/v1/outcomes/{digest}?rows=true"), set()
+    check(part["more_rows"], "the rows need several answers")
+    while part:
+        keys |= {json.dumps(row["key"]) for row in part["rows"] if row["table"] == "balance"}
+        part = part["more_rows"] and user.get(f"/v1/outcomes/rows?part={part['more_rows']}")
+    check(len(keys) == 600, f"{len(keys)} changed rows")
+    step("an outcome's changed rows come in parts")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
     python = install(args.build, VALIDATOR) / "python"
     dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
@@ -122,6 +133,11 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     read_everything(user, paid)
     a_page_may_read(user, paid["preblock"])
     recorded = {"description": json.loads(request(dev.url + "/openapi.json")[1]), "answers": user.answers}
+    dev.stop()
+    clusters.append(dev := Dev([args.build / "cli/dsn"], directory / "tables.log", "--data-dir", directory / "tables",
+                               "--nodes", 1, "--kernel", args.build / "tests/kernel/tables/kernel_tables.wasm"))
+    many_changes(other := RecordingUser(dev.ready().url))
+    user.answers += other.answers
     dev.stop()
     done = subprocess.run([python, pathlib.Path(__file__).with_name("validate_answers.py")], input=json.dumps(recorded),
                           capture_output=True, text=True, check=False)

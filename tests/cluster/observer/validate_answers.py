@@ -28,7 +28,8 @@ def main() -> None:
     untried = {(method, path) for path, methods in description["paths"].items() for method in methods}
     for answer in given["answers"]:
         target, _, query = answer["path"].partition("?")
-        [path] = [path for path in description["paths"] if re.fullmatch(re.sub("{.*?}", "[^/]+", path), target)]
+        paths = [path for path in description["paths"] if re.fullmatch(re.sub("{.*?}", "[^/]+", path), target)]
+        [path] = [target] if target in paths else paths  # as in OpenAPI, a concrete path comes first
         operation = description["paths"][path][answer["method"]]
         for name in set(re.findall(r"(\w+)=", query)) - {parameter["name"] for parameter in operation["parameters"]}:
             print(f"{answer['path']}: the parameter {name} is not described")
