@@ -70,11 +70,11 @@ def more_places_than_an_answer_holds(cluster, observer):
 
 def streams_lock_nobody_out(observer):
     streams = []
-    for _ in range(140):
+    for _ in range(193):
         streams.append(socket.create_connection(("127.0.0.1", observer.port), timeout=60))
         streams[-1].sendall(f"GET /v1/transactions/{'00' * 32}/events HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
         streams[-1].recv(1)
-    check(b" 429 " in streams[-1].recv(4096), "a stream above the limit gets no status")
+    check(b" 503 " in streams[-1].recv(4096), "a stream above the limit gets no status")
     check(observer.get("/healthz"), "streams have taken all connections")
     for stream in streams:
         stream.close()
