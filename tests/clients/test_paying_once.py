@@ -229,7 +229,7 @@ class PayingOnce(unittest.TestCase):
 
     def test_whatever_happens_an_id_is_paid_at_most_once_and_then_once(self):
         for seed in range(SEEDS):
-            with self.subTest(seed=seed):
+            with self.subTest(seed=seed), mock.patch("dsn.call_records.RANDOM", random.Random(seed)):
                 world = self.world = World(seed, is_dev=seed % 3 == 0)
                 world.faults = 1
                 for _ in range(12):
@@ -248,6 +248,7 @@ class PayingOnce(unittest.TestCase):
                     if not any(call.id == name and 0 < call.chain < world.chain for call in world.sent.values()):
                         if any(record["id"] == name and not record.get("signature") and  # it was never refused
                                any(bytes.fromhex(record["transaction"])[SIGNATURE]) for record in world.records()):
+                            world.now += DAY  # it could run until it expires, for all that the client knows
                             self.assertTrue(world.client().forget_call(name))
                         self.assertTrue(world.pay(name).ok)
                         self.assertEqual(sum(call.id == name and call.chain and call.ok

@@ -187,7 +187,10 @@ test("whatever happens, an id is paid at most once, and then once", async (t) =>
       world.finalize();
       for (const id of IDS) {
         const wasNeverRefused = ({ signature, transaction }) => !signature && transaction[2 * SIGNATURE_OFFSET] !== "1";
-        if (world.records().some((record) => record.id === id && wasNeverRefused(record))) assert.ok(await world.tab().forgetCall(id));
+        if (world.records().some((record) => record.id === id && wasNeverRefused(record))) {
+          world.now += DAY; // it could run until it expires, for all that the client knows
+          assert.ok(await world.tab().forgetCall(id));
+        }
         const calls = () => [...world.sent.values()].filter((call) => call.id === id && call.ran);
         const isUnknown = calls().some(({ ran }) => ran.chain < world.chain);
         await world.pay(world.tab(), id).catch((error) => assert.ok(isUnknown && error instanceof DsnError, error));
