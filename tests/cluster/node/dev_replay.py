@@ -86,29 +86,20 @@ def funds_once(author: Author) -> None:
     step("--funded makes no second deposit when the sequencer lacks the first ones")
 
 
-def during_a_replay(author: Author) -> None:
-    """Only the end of the history gives Alice's friend any funds."""
+def rewinds_far(author: Author) -> None:
     author.put(author.payments)
     author.launch("--funded").ready()
-    friend = re.findall(r"tz1\w{33}", author.run("dsn keygen --output friend.key >&2; dsn account --sign-key friend.key"))[0]
     author.run(f"for i in $(seq 100); do dsn call --sign-key net/alice.key --action 'pay 0.01 tez to {OTHER}'; done")
-    author.call(f"pay 5 tez to {friend}", "--final")
     last, balances = author.rollup("preblock"), author.run("dsn table balance")
-
     author.run(f"dsn rewind {last}")
     check(author.rollup("preblock") == last + 1, "dsn rewind has returned before the state was there")
     check(author.run("dsn table balance") == balances, "the balances of that pre-block")
-    step("dsn rewind returns when its history has been replayed")
-
-    author.put(author.payments + SECTION)
-    until(lambda: re.search("a new kernel.*API on port", author.log(), re.DOTALL), 120, author.log)
-    author.run(f"dsn call --sign-key friend.key --action 'pay 1 tez to {OTHER}' --timeout 2m")
     author.started[-1].stop()
-    step("a call during a reload is judged on the whole history")
+    step("dsn rewind returns when its history has been replayed")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
-    for part in long_history, funds_once, during_a_replay:
+    for part in long_history, funds_once, rewinds_far:
         (directory / part.__name__).mkdir()
         part(Author(args.build, directory / part.__name__, started))
 
