@@ -126,7 +126,7 @@ def state_answer(path: str, query: dict[str, str]) -> object:
     prefix = [field.lstrip("0") for field in json.loads(text)] if text.startswith("[") else [text]
     rows = [row for row in rows if [str(field) for field in row["key"].values()][:len(prefix)] == prefix]
     rows = rows[::-1] if query.get("order") == "desc" else rows
-    return {"preblock": 4, "rows": rows[at:at + limit], "next": str(at + limit) if at + limit < len(rows) else None}
+    return {"preblock": 4, "rows": rows[at:at + limit], "cursor": str(at + limit) if at + limit < len(rows) else None}
 
 
 def serve(exchange: Exchange, outcomes: list[Outcome]) -> None:
