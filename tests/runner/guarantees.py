@@ -13,8 +13,8 @@ from selection import Case
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "tests/README.md"
 
-# Every script takes these options, each with a value. Any other argument chooses a part of the script.
-COMMON_OPTIONS = ("--build", "--slow")
+# Scripts take these options, each with a value. Any other argument chooses a part of the script.
+COMMON_OPTIONS = ("--build", "--slow", "--kernel")
 # These tests name programs, but do not run their code.
 ONLY_INSPECT = ("system_symbols", "hardening")
 
