@@ -8,4 +8,5 @@ export default [
   require('@eslint/js').configs.recommended,
   {files: ['observer/page/**', 'examples/*/page/**', 'scripts/docs/**'], languageOptions: {globals: globals.browser}},
   {ignores: ['observer/page/**', 'examples/*/page/**', 'scripts/docs/**'], languageOptions: {globals: globals.node}},
+  {files: ['examples/evm/tests/hardhat/**'], languageOptions: {globals: globals.mocha}},
 ];

@@ -219,8 +219,9 @@ export class Server {
     }
   }
 
-  /** What `read` makes of the answer's JSON and history. @param {AbortSignal} [signal] */
-  call(path, read, ms, body, signal = undefined) {
+  /** What `read` makes of the answer's JSON and history.
+   * @param {Uint8Array | string} [body] @param {AbortSignal} [signal] */
+  call(path, read, ms, body, signal) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
     const attempt = (leftMs) => this.within(path, leftMs, async (deadline) => {
       const { pieces, history } = await this.open(path, deadline, body);

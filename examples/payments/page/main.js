@@ -158,7 +158,7 @@ async function pay({ signer, address }, action) {
   } catch (error) {
     if (!(error instanceof Rejected && error.transaction)) throw error;
     const isShown = say(messageOf(error), true);
-    if (error.outcome.cause === "lifetime") return rollup.forgetCall(id); // a rewind has taken the time back
+    if (error.outcome.cause === "lifetime") return void (await rollup.forgetCall(id)); // a rewind has taken the time back
     rollup.callStatus(error.transaction, FOREVER).then(() => correctWhenFinal(id, action, null, isShown), report);
   }
 }

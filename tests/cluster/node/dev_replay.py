@@ -89,7 +89,8 @@ def funds_once(author: Author) -> None:
 def rewinds_far(author: Author) -> None:
     author.put(author.payments)
     author.launch("--funded").ready()
-    author.run(f"for i in $(seq 100); do dsn call --sign-key net/alice.key --action 'pay 0.01 tez to {OTHER}'; done")
+    for _ in range(100):
+        author.call(f"pay 0.01 tez to {OTHER}")
     last, balances = author.rollup("preblock"), author.run("dsn table balance")
     author.run(f"dsn rewind {last}")
     check(author.rollup("preblock") == last + 1, "dsn rewind has returned before the state was there")
