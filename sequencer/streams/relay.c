@@ -133,7 +133,6 @@ json_t *relay_page_json(const struct relay_page *page)
 bool relay_read_page(struct relay_page *ret_page, const json_t *json)
 {
     const char *tags = json_text_of(json, "tags"), *digits = json_text_of(json, "history");
-    const char *checked = json_text_of(json, "checked");
     const size_t count = strlen(tags) / 2 / sizeof(struct tag);
     uint8_t history[HISTORY_BYTES];
     struct outcome_cursor cursor;
@@ -146,7 +145,7 @@ bool relay_read_page(struct relay_page *ret_page, const json_t *json)
     if (count > INTEREST_TAGS_MAX || strlen(page.cursor) >= CURSOR_TEXT_MAX ||
         !outcome_cursor_parse(&cursor, page.cursor) ||
         !outcome_cursor_parse(&page.covers, json_text_of(json, "covers")) ||
-        (checked[0] != '\0' && !outcome_cursor_parse(&page.checked, checked)) ||
+        !outcome_cursor_parse(&page.checked, json_text_of(json, "checked")) ||
         !hex_decode(page.interest.tags, count * sizeof(struct tag), tags, strlen(tags)) ||
         !hex_decode(history, sizeof history, digits, strlen(digits)))
         return false;

@@ -76,7 +76,8 @@ class Relay:
             text, at = text + "".join(map(large, numbers)), cursor(numbers[-1], numbers[-1])
         elif self.events:
             text, at, self.events = text + self.events, self.now, ""
-        exchange.reply(200, {"events": text, "cursor": at, "covers": at, "gap": int(query["gap"]), "tags": "",
+        exchange.reply(200, {"events": text, "cursor": at, "covers": at, "checked": query["checked"],
+                             "gap": int(query["gap"]), "tags": "",
                              "more": bool(numbers) and numbers[-1] < self.last, "history": self.history})
 
     def send(self, about: str, name: str, at: str, data: str = "{}") -> None:
