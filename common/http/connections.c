@@ -11,7 +11,7 @@
 #define IDLE_MAX 16u
 
 /* In recent releases of libcurl, the handle owns the threads that look up names. Its cleanup would
- * block the loop until the resolver answers. Older releases ignore the option. */
+ * block the loop until the resolver answers. An older libcurl ignores the option. */
 struct connections *connections_new(uint32_t kept_max, int descriptor_min)
 {
     enum { OPTION_QUICK_EXIT = CURLOPTTYPE_LONG + 21 }; /* CURLMOPT_QUICK_EXIT */
